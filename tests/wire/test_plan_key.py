@@ -150,9 +150,19 @@ def a_text_of_the_server_wide_cache_follows_every_kind_of_setting():
         wait_until(lambda pid=pid: value(admin, f"select count(*) from pg_stat_activity where pid = {pid}") == "0")
         taker = Session()
         taker.c.query(f"set {change}")
-        taker.run_cached_texts()
-        assert not differences(taker.run_cached_texts(), taker.run_new_texts()), change
+        for _ in range(2):  # A text that the taker cannot use has its first plan made for its values.
+            taker.run_cached_texts()
+        different = differences(taker.run_cached_texts(), taker.run_new_texts())
+        assert not different, (change, different)
         taker.c.close()
+
+
+def an_sql_function_reads_its_literals_under_the_settings_of_each_query():
+    c = node.connect()
+    c.query("create function opening() returns date language sql security definer as $$ select '01/02/2020'::date $$")
+    for order, expected in ("MDY", "2020-01-02"), ("DMY", "2020-02-01"), ("MDY", "2020-01-02"):
+        c.query(f"set DateStyle = 'ISO, {order}'")
+        assert [value(c, "select opening()") for _ in range(3)] == [expected] * 3
 
 
 def settings_that_have_ended_keep_the_cached_plans():
@@ -179,4 +189,5 @@ with server.Server(sys.argv[1]) as node:
     admin = node.connect()
     admin.query(SCHEMA)
     tap.run(a_cached_text_follows_every_setting, a_text_of_the_server_wide_cache_follows_every_kind_of_setting,
+            an_sql_function_reads_its_literals_under_the_settings_of_each_query,
             settings_that_have_ended_keep_the_cached_plans)

@@ -130,6 +130,13 @@ static bool has_present_settings(const Session *s, const Plan *first)
     return true;
 }
 
+void statement_follow_settings(Session *s, Statement *st)
+{
+    if (!has_present_settings(s, st->plan)) {
+        statement_forget_plan(s, st);
+    }
+}
+
 Status plan_lock_as_new(Session *s, Plan *first, bool *out_is_valid)
 {
     *out_is_valid = false;

@@ -60,6 +60,8 @@ STATUS plan_lock(Session *s, Plan *p, bool *out_is_valid);
  * hide one of its tables, and it must have been made under the present settings.
  */
 STATUS plan_lock_as_new(Session *s, Plan *first, bool *out_is_valid);
+/* Drops the statement's plan if it was made under other settings, so that the next run reads its literals anew. */
+void statement_follow_settings(Session *s, Statement *st);
 /* Works like plan_lock, but also accepts a plan that was made for another role or search path. */
 STATUS plan_lock_for_any_role(Session *s, Plan *p, bool *out_is_valid);
 

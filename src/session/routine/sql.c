@@ -6,6 +6,7 @@
 #include "bind/modify/rewrite.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
+#include "session/plan_cache/validation.h"
 #include "session/routine/called.h"
 #include "session/routine/routine_int.h"
 #include "session/routine/used_columns.h"
@@ -268,6 +269,9 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
     if (call->called != NULL) {
         TRY(called_routine_plans(s, call->called, body->source->n));
         how.first_plan = &call->called->plans[number];
+    }
+    if (how.first_plan == NULL || how.first_plan->plan == NULL) { /* PostgreSQL analyses the body for each query. */
+        statement_follow_settings(s, statement);
     }
     FrameCounts counts;
     const Status st = statement->tree->tag == AST_TRANSACTION_STMT

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "catalog/objects/search.h"
 #include "session/access/caller.h"
 #include "session/access/restoring.h"
@@ -261,12 +262,25 @@ static void put_argument(StrBuf *out, const AstConst *c, bool quoted)
     }
 }
 
+/* The grammar gives an interval's fields and precision as integer constants. */
+static Status interval_type(Session *s, const AstTypeName *name, ValueType *out)
+{
+    int32_t mods[2];
+    const uint32_t n = MIN(name->typmods.count, (uint32_t)ARRAY_LEN(mods));
+    *out = value_type_of(OID_INTERVAL);
+    for (uint32_t i = 0; i < n; i++) {
+        mods[i] = (int32_t)AST_CAST(name->typmods.items[i], Const, CONST)->ival;
+    }
+    return n > 0 ? type_typmod_in(type_by_oid(OID_INTERVAL), mods, n, &s->error, &out->typmod) : ST_OK;
+}
+
 /* INTERVAL '+01:00' HOUR TO MINUTE: the offset in hours. */
 static Status put_interval(Session *s, const AstTypeCast *cast, StrBuf *out)
 {
     uint64_t room[2] VALUE_ALIGNED;
     Interval v;
-    const ValueType t = value_type_of(OID_INTERVAL);
+    ValueType t;
+    TRY(interval_type(s, cast->type, &t));
     FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
     TRY(type_in(&fx, &t, AST_CAST(cast->arg, Const, CONST)->text, s->cx.arena, room));
     memcpy(&v, room, sizeof v);

@@ -141,6 +141,7 @@ static void settings(void **state)
     SQL(q, "RESET work_mem; SHOW work_mem", "RESET\n4MB\nSHOW\n");
     SQL(q, "SET LOCAL work_mem = '1MB'", "WARNING 25P01: SET LOCAL can only be used in transaction blocks\nSET\n");
     SQL(q, "SET nosuch = 1", "ERROR 42704: unrecognized configuration parameter \"nosuch\"\n");
+    SQL(q, "SET TIME ZONE INTERVAL '5' HOUR; SHOW timezone", "SET\n<+05>-05\nSHOW\n");
     SQL(q, "SET TIME ZONE INTERVAL '+01:30' HOUR TO MINUTE; SHOW timezone", "SET\n<+01:30>-01:30\nSHOW\n");
     SQL(q, "SELECT '2024-01-01 12:00+00'::timestamptz", "2024-01-01 13:30:00+01:30\nSELECT 1\n");
     SQL(q, "SET TIME ZONE 'Nowhere'", "ERROR 22023: invalid value for parameter \"TimeZone\": \"Nowhere\"\n");
