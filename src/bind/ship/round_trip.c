@@ -41,7 +41,11 @@ static Status collator(void *arg, Ctx *cx, Oid oid, const Collator **out_collato
 static Status put_and_take(Ctx *cx, const BindEnv *env, StrBuf *bytes, StrBuf *again, LogicalStatement **io)
 {
     Lender lender = {*io, env->catalog, 0};
-    const BindCatalog catalog = {.arg = &lender, .relation_by_oid = lend, .release = release, .collator = collator};
+    const BindCatalog catalog = {.arg = &lender,
+                                 .view = env->catalog != NULL ? env->catalog->view : NULL,
+                                 .relation_by_oid = lend,
+                                 .release = release,
+                                 .collator = collator};
     const BindEnv taker = {.catalog = &catalog, .registry = env->registry, .facts = env->facts};
     LogicalStatement *taken = NULL;
     TRY(ship_put(cx, *io, true, bytes));
