@@ -147,7 +147,7 @@ def no_code_of_a_user_runs():
                  "create view authors.v as select * from orders where customer = '5'::authors.checked")
     run("select * from orders where customer = authors.fixed()", "table authors.v",
         "select * from orders where id < 9000 and id > 0 and customer = (select authors.steady())",
-        "select * from orders where customer = authors.steady() limit 1", connection=author)
+        "select * from orders where customer = authors.steady() limit 9", connection=author)
     before = rows("select last_value from authors.calls")
     assert sum(missing().values()) >= 3, unchecked()
     assert rows("select last_value from authors.calls") == before
