@@ -568,7 +568,9 @@ static Status check_shared_dependencies(Ctx *cx, CatView *v, CatalogCheck *check
     for (uint32_t i = 0; i < n; i++) {
         bool is_deferred = false;
         TRY(catalog_is_deferred(cx, v, databases[i], &is_deferred));
-        TRY(is_deferred ? ST_OK : catalog_in_database(cx, v, databases[i], check_dependencies_here, check));
+        if (!is_deferred) {
+            TRY(catalog_in_database(cx, v, databases[i], check_dependencies_here, check));
+        }
     }
     return catalog_in_database(cx, v, 0, check_dependencies_here, check);
 }

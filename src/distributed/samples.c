@@ -393,7 +393,9 @@ static Status store_column(Serving *v, uint32_t first)
     const CatColumn *column = NULL;
     CatStatistics x = {0};
     TRY(take_statistics(v, &x));
-    TRY(first == EXTENDED ? take_contents(v, &x) : ST_OK);
+    if (first == EXTENDED) {
+        TRY(take_contents(v, &x));
+    }
     if (index != 0) {
         return store_key(v, index, attnum, &x);
     }

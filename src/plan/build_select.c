@@ -470,7 +470,9 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *above
     }
     SwitchRequest request = {.rel = r, .limit = above->limit, .arg = &input, .build = build_sorted};
     TRY(PUSH(p, &request.needed, stop->limit->count));
-    TRY(stop->limit->offset != NULL ? PUSH(p, &request.needed, stop->limit->offset) : ST_OK);
+    if (stop->limit->offset != NULL) {
+        TRY(PUSH(p, &request.needed, stop->limit->offset));
+    }
     return build_switch(p, &request, out);
 }
 

@@ -222,7 +222,9 @@ static Status look_at_estimates(const Planner *p, bool *io_matters)
     Exposure x = {.p = p};
     TRY(measure_exposure(p->plan->root, &x));
     for (uint32_t i = 0; i < p->subplans.n; i++) {
-        TRY(subplan_is_reserve(p, i) ? ST_OK : measure_exposure(p->subplans.v[i].root, &x));
+        if (!subplan_is_reserve(p, i)) {
+            TRY(measure_exposure(p->subplans.v[i].root, &x));
+        }
     }
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(measure_exposure(p->ctes.v[i].root, &x));
@@ -252,7 +254,9 @@ Status params_decide(Planner *p)
         TRY(look_at(&l, p->ctes.v[i].root, false));
     }
     struct PlanGuard *guards = plan->guards; /* estimating again must add none */
-    TRY(l.matters ? ST_OK : look_at_estimates(p, &l.matters));
+    if (!l.matters) {
+        TRY(look_at_estimates(p, &l.matters));
+    }
     plan->guards = guards;
     COUNT_PATH_IF(plan_wants_parameters, l.matters);
     plan->wants_params = l.matters;

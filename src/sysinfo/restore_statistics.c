@@ -205,7 +205,9 @@ static Status open_relation(Restore *x)
     if (!may || oid < OID_FIRST_NORMAL) {
         return err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for table %s", x->given[RELATION].p);
     }
-    TRY(table != 0 ? catalog_open_oid(r->cx, r->view, table, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->table) : ST_OK);
+    if (table != 0) {
+        TRY(catalog_open_oid(r->cx, r->view, table, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->table));
+    }
     return catalog_open_oid(r->cx, r->view, oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &x->rel);
 }
 

@@ -114,7 +114,9 @@ STATUS catalog_is_member(Ctx *cx, CatView *v, Oid member, Oid of, CatMembership 
 {
     RoleSet roles;
     *out_is = member == of;
-    TRY(*out_is || how == CAT_GRANTED ? ST_OK : is_superuser(cx, v, member, out_is));
+    if (!*out_is && how != CAT_GRANTED) {
+        TRY(is_superuser(cx, v, member, out_is));
+    }
     if (*out_is) {
         return ST_OK;
     }

@@ -234,7 +234,9 @@ static Status take_row(Pass *p)
     HeapValue computed[CAT_INDEX_COLUMNS_MAX];
     HeapValue *values = p->keys != NULL ? computed : p->read.values;
     CatKeyKind kind = CAT_KEY_SHARED;
-    TRY(p->keys != NULL ? compute_row(p, computed, &kind) : ST_OK);
+    if (p->keys != NULL) {
+        TRY(compute_row(p, computed, &kind));
+    }
     if (kind == CAT_KEY_ABSENT) {
         p->n_absent++;
         return ST_OK;
@@ -582,7 +584,9 @@ static Status describe_index(Ddl *d, const CatRelation *rel, ColumnRows *rows, u
     CatRelation alone = *rel;
     alone.indexes += number;
     alone.n_indexes = 1;
-    TRY(pass.n_samples > 0 ? read_keys(&pass, &alone) : ST_OK);
+    if (pass.n_samples > 0) {
+        TRY(read_keys(&pass, &alone));
+    }
     for (uint32_t i = 0; i < pass.n_samples && pass.n_rows > 0; i++) {
         TRY(describe_key(&pass, rows, x, i));
     }
@@ -691,7 +695,9 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
     TRY(choose_rows(d, rel, io->max, scratch, &io->own));
     const double own_rows = io->table_rows = io->own.table_rows;
     TRY(gathers ? add_other_groups(d, rel, io) : ST_OK);
-    TRY(gathers || !is_spread ? describe_columns(d, rel, io, targets, &joints, columns->count == 0) : ST_OK);
+    if (gathers || !is_spread) {
+        TRY(describe_columns(d, rel, io, targets, &joints, columns->count == 0));
+    }
     TRY(gathers && !session_is_automatic(d->s) ? samples_share(d->s, rel, &io->found) : ST_OK);
     if (!gathers) {
         io->table_rows = round(own_rows * split_table_scale(rel, session_group(d->s)));

@@ -149,7 +149,9 @@ static Status count_element(Ctx *cx, ElementCounts *c, const void *value)
     const Str bytes = c->type.phys == P_STR ? strview_str(value) : (Str){value, phys_bytes((PhysType)c->type.phys)};
     const uint64_t hash = index_hash(0, bytes) | UINT64_C(1) << 63;
     TRY(ctx_work(cx, WORK_CACHE_MISS + bytes.len));
-    TRY(c->n_used >= c->n_slots / 4 * 3 ? make_room(cx, c) : ST_OK);
+    if (c->n_used >= c->n_slots / 4 * 3) {
+        TRY(make_room(cx, c));
+    }
     Entry *t = find_slot(c->slots, c->n_slots, hash);
     if (t->hash == 0) {
         *t = (Entry){.hash = hash, .missed = c->dropped_max};
@@ -239,7 +241,9 @@ static Status choose_common(Ctx *cx, ElementCounts *c, uint32_t *out_n)
             c->slots[n++] = c->slots[i];
         }
     }
-    TRY(n > most ? sort_array(cx, c->slots, n, sizeof *c->slots, compare_rows, c) : ST_OK);
+    if (n > most) {
+        TRY(sort_array(cx, c->slots, n, sizeof *c->slots, compare_rows, c));
+    }
     n = MIN(n, most);
     TRY(sort_array(cx, c->slots, n, sizeof *c->slots, compare_values, c));
     *out_n = merge_equal(c, n);
@@ -266,7 +270,9 @@ static Status put_common(Ctx *cx, const ElementCounts *c, uint32_t n, CatStatist
     }
     TRY(add_ratio(cx, &fractions, least, c->n_rows));
     TRY(add_ratio(cx, &fractions, most, c->n_rows));
-    TRY(c->is_tsvector ? ST_OK : add_ratio(cx, &fractions, c->rows_with_null, c->n_rows));
+    if (!c->is_tsvector) {
+        TRY(add_ratio(cx, &fractions, c->rows_with_null, c->n_rows));
+    }
     TRY(array_builder_finish(&values, cx, cx->arena, &io->elements));
     return array_builder_finish(&fractions, cx, cx->arena, &io->element_fractions);
 }
@@ -299,6 +305,8 @@ Status analyze_describe_elements(Ctx *cx, ElementCounts *c, CatStatistics *io)
         return ST_OK;
     }
     TRY(choose_common(cx, c, &n));
-    TRY(n > 0 ? put_common(cx, c, n, io) : ST_OK);
+    if (n > 0) {
+        TRY(put_common(cx, c, n, io));
+    }
     return c->is_tsvector ? ST_OK : put_counts(cx, c, io);
 }

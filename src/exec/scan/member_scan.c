@@ -185,7 +185,9 @@ static Status read_on(Op *op, Head *head)
 static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     Head *head = &s->current;
-    TRY(head->rows != NULL || head->is_paused ? read_on(op, head) : ST_OK);
+    if (head->rows != NULL || head->is_paused) {
+        TRY(read_on(op, head));
+    }
     if (op->has_range && s->next < op->range.first_member) {
         s->next = op->range.first_member;
     }
@@ -239,7 +241,9 @@ static Status begin_merged_scan(Op *op, Members *s, Head *out)
 {
     TRY(begin_scan(op, s, s->chosen[s->next], false, out));
     out->keys = &s->keys[s->chosen[s->next]];
-    TRY(out->keys->state == NULL ? op_exprs_open(op, &out->scan->keys, out->op->capacity, out->keys) : ST_OK);
+    if (out->keys->state == NULL) {
+        TRY(op_exprs_open(op, &out->scan->keys, out->op->capacity, out->keys));
+    }
     op_exprs_restart(out->keys);
     return ST_OK;
 }
@@ -250,7 +254,9 @@ static Status begin_merge(Op *op, Members *s)
     COUNT_PATH(members_merged);
     for (; s->next < s->n_chosen; s->next++) {
         Head *head = &s->heap[s->n_heap];
-        TRY(s->is_merge_paused ? ST_OK : begin_merged_scan(op, s, head));
+        if (!s->is_merge_paused) {
+            TRY(begin_merged_scan(op, s, head));
+        }
         TRY(read_on(op, head));
         s->is_merge_paused = head->is_paused;
         if (s->is_merge_paused) {
@@ -266,7 +272,9 @@ static Status begin_merge(Op *op, Members *s)
 static Status restore_heap(Op *op, Members *s)
 {
     Head *head = &s->heap[0];
-    TRY(head->is_paused || head->at == chunk_rows(head->rows) ? read_on(op, head) : ST_OK);
+    if (head->is_paused || head->at == chunk_rows(head->rows)) {
+        TRY(read_on(op, head));
+    }
     s->is_merge_paused = head->is_paused;
     if (s->is_merge_paused) {
         return ST_OK;

@@ -165,7 +165,9 @@ static Status take_turn(Op *op, Contender *c, double work, uint64_t n_needed, Ch
     const uint64_t effects = expr_count_effects(op->exec->cx);
     Chunk *rows = NULL;
     ExecAnswer answer = EXEC_DONE;
-    TRY(c->root == NULL ? make_fallback(op, c) : ST_OK);
+    if (c->root == NULL) {
+        TRY(make_fallback(op, c));
+    }
     c->root->wanted = (uint32_t)(n_needed - count_held(c));
     const Status st = meter_run_turn(c->root, work, &c->work, &rows, &answer);
     if (st != ST_OK) {
@@ -280,13 +282,17 @@ static Status switch_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     ASSERT(in == NULL); /* it asks its plans itself */
     SwitchState *s = op->state;
     Chunk *rows = NULL;
-    TRY(s->winner == NULL ? find_winner(op, s, &rows) : ST_OK);
+    if (s->winner == NULL) {
+        TRY(find_winner(op, s, &rows));
+    }
     if (s->winner == NULL) { /* It goes on in its next step. */
         s->view->count = 0;
         s->view->sel = NULL;
         rows = s->view;
     }
-    TRY(rows == NULL ? next_rows(op, s, &rows) : ST_OK);
+    if (rows == NULL) {
+        TRY(next_rows(op, s, &rows));
+    }
     op->out = rows;
     *out_answer = rows != NULL ? EXEC_OUTPUT : EXEC_DONE;
     return ST_OK;

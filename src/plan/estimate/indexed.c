@@ -101,7 +101,9 @@ static Status search_table(Source *s, const CatRelation *table, const Expr *e, I
 {
     TRY(expr_rewrite(&s->p->b, e, number_column, s, &e));
     for (const CatIndex *x = table->indexes; x < table->indexes + table->n_indexes; x++) {
-        TRY(describes_all_rows(x) ? search_index(s->p, table, x, e, io) : ST_OK);
+        if (describes_all_rows(x)) {
+            TRY(search_index(s->p, table, x, e, io));
+        }
     }
     io->is_unique &= s->member == NULL; /* Other members may have the same values. */
     return ST_OK;
@@ -138,7 +140,9 @@ static Status find_facts(const Planner *p, const Expr *e, IndexedFacts *out)
     }
     bool is_new;
     IndexedFacts *entry = find_entry(p->samples, e->hash, scanned->oid, e->type.oid, &is_new);
-    TRY(is_new ? search_table(&s, table, e, entry) : ST_OK);
+    if (is_new) {
+        TRY(search_table(&s, table, e, entry));
+    }
     *out = *entry;
     out->scanned = scanned;
     out->is_hidden = s.is_hidden;

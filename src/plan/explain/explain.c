@@ -887,7 +887,9 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     TRY(put_subplans(x, &subplans, true));
     TRY(shows_children(s.node) ? put_children(x, s.node) : ST_OK);
     TRY(put_subplans(x, &subplans, false));
-    TRY(fallback != NULL ? put_node(x, fallback, "Fallback", "Fallback") : ST_OK);
+    if (fallback != NULL) {
+        TRY(put_node(x, fallback, "Fallback", "Fallback"));
+    }
     if (!is_text(x)) {
         if (plans) {
             explain_close(x, "Plans", ']');

@@ -130,11 +130,15 @@ static Status find_keys_of_leaf(const Group *g, const PlanOrder *o, Lead *io)
         uint64_t leaves;
         TRY(join_leaves_of(g, key, &leaves));
         const bool is_own = (leaves & ~io->giver) == join_bit(io->leaf);
-        TRY(is_own ? ST_OK : join_equal_sort_key(g, key, io->leaf, &key));
+        if (!is_own) {
+            TRY(join_equal_sort_key(g, key, io->leaf, &key));
+        }
         if (key == NULL || (key->facts & obstacles) || (!is_own && is_by_distance)) {
             break;
         }
-        TRY(i == 0 && !is_own ? join_copy_range(g, o->keys[0], key, &io->conds) : ST_OK);
+        if (i == 0 && !is_own) {
+            TRY(join_copy_range(g, o->keys[0], key, &io->conds));
+        }
         io->has_equal_keys |= key != o->keys[i];
         if (o->no_nulls && key != o->keys[i]) {
             TRY(exclude_nulls(g, key, io));

@@ -68,7 +68,9 @@ Status join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const
 {
     Exprs class = {0};
     *out = NULL;
-    TRY(key->kind == EXPR_COLUMN ? PUSH(g->p, &class, key) : ST_OK);
+    if (key->kind == EXPR_COLUMN) {
+        TRY(PUSH(g->p, &class, key));
+    }
     for (uint32_t visited = 0; visited < class.n; visited++) {
         const Expr *column = class.v[visited];
         if (rel_has(g->v[leaf].rel, plan_column(g->p, column->u.column)->place)) {
@@ -78,7 +80,9 @@ Status join_equal_sort_key(const Group *g, const Expr *key, uint32_t leaf, const
         TRY(ctx_work(g->p->cx, (size_t)g->edges.n * WORK_CACHE_MISS));
         for (const Edge *e = g->edges.v; e < g->edges.v + g->edges.n; e++) {
             const Expr *partner = holds_for_result(g, e, leaf) ? partner_in(e->cond, column) : NULL;
-            TRY(partner != NULL && !has_column(&class, partner) ? PUSH(g->p, &class, partner) : ST_OK);
+            if (partner != NULL && !has_column(&class, partner)) {
+                TRY(PUSH(g->p, &class, partner));
+            }
         }
     }
     return ST_OK;
@@ -97,7 +101,9 @@ static Status copy_bound(Planner *p, const Expr *cond, const Expr *key, const Ex
         const Expr *left = side == 0 ? column : value, *right = side == 0 ? value : column, *copy = NULL;
         const Oid family = opclass_default(opclass_type(own->type.oid), METHOD_BTREE)->family;
         const OperRow *op = oper_by_oid(amop_operator(family, left->type.oid, right->type.oid, strategy));
-        TRY(op != NULL ? expr_operator(&p->b, op, left, right, OID_BOOL, 0, -1, &copy) : ST_OK);
+        if (op != NULL) {
+            TRY(expr_operator(&p->b, op, left, right, OID_BOOL, 0, -1, &copy));
+        }
         return copy != NULL ? PUSH(p, io_conds, copy) : ST_OK;
     }
     return ST_OK;

@@ -390,7 +390,9 @@ static Status simplify_reflexive(Planner *p, const Expr **io)
 {
     const Expr *e = *io, *plain = NULL;
     bool is_same = e->kind == EXPR_CALL && e->nargs == 2 && e->args[0]->hash == e->args[1]->hash;
-    TRY(is_same ? expr_equal(e->args[0], e->args[1], p->cx->err, &is_same) : ST_OK);
+    if (is_same) {
+        TRY(expr_equal(e->args[0], e->args[1], p->cx->err, &is_same));
+    }
     const Expr *column = is_same ? cost_compared_column(p, e) : NULL;
     if (column == NULL || (e->facts & EXPR_HAS_VOLATILE) != 0) {
         return ST_OK;

@@ -222,7 +222,9 @@ Status scan_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, b
         TRY(truth_bound(s->p, cond, id, out_found, out));
     } else if (!*out_found && cond->kind == EXPR_CALL) {
         *out_found = bytes_bound(cond, id, out);
-        TRY(!*out_found && is_text(type->oid) ? text_bound(s->p, cond, id, out_found, out) : ST_OK);
+        if (!*out_found && is_text(type->oid)) {
+            TRY(text_bound(s->p, cond, id, out_found, out));
+        }
     }
     *out_found = *out_found && as_key(type, out);
     return ST_OK;

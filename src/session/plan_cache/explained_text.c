@@ -46,7 +46,9 @@ Status explained_text_find(Session *s, const Statement *explain, Arena *arena, S
         return ST_OK;
     }
     const Str query = query_of(explain->source->text, tree->options.count > 0);
-    TRY(query.len > 0 ? source_find_cached(s, query, arena, &source, out_values) : ST_OK);
+    if (query.len > 0) {
+        TRY(source_find_cached(s, query, arena, &source, out_values));
+    }
     const Plan *plan = source != NULL ? source->statements->plan : NULL;
     /* Without guards, no estimate that matters depends on the literals, or a new plan is made where it does. */
     if (plan != NULL && plan->physical->guards != NULL && !plan->has_folded_routine) {

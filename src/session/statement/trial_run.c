@@ -71,7 +71,9 @@ static Status hold_rows(Portal *p, uint64_t max_rows, bool *out_is_over)
         Chunk *rows = NULL;
         exec_want(p->exec, (uint32_t)MIN(wanted - exec_kept_count(p->kept), UINT32_MAX));
         TRY(portal_advance(p, &rows, &answer));
-        TRY(rows != NULL ? portal_keep(p, p->plan->physical->root->types, rows, 0, chunk_rows(rows)) : ST_OK);
+        if (rows != NULL) {
+            TRY(portal_keep(p, p->plan->physical->root->types, rows, 0, chunk_rows(rows)));
+        }
     }
     *out_is_over = answer == EXEC_BLOCKED;
     return ST_OK;

@@ -125,7 +125,9 @@ Status range_histograms_make(Ctx *cx, Oid type, const StrView *values, uint32_t 
             return ctx_nomem(cx, range.len);
         }
     }
-    TRY(quantiles > 0 ? array_builder_finish(&bounds, cx, cx->arena, &h.bounds) : ST_OK);
+    if (quantiles > 0) {
+        TRY(array_builder_finish(&bounds, cx, cx->arena, &h.bounds));
+    }
     TRY(array_builder_finish(&lengths, cx, cx->arena, &h.lengths));
     *out = h;
     return ST_OK;

@@ -118,7 +118,7 @@ def conditions_inside_try_do_not_spread() -> None:
     """New code writes `if (c) { TRY(f()); }`. Lower the number when older code loses some."""
     pattern = re.compile(r"TRY\(.*\?.*ST_OK")
     n = sum(len(pattern.findall(path.read_text(encoding="utf-8"))) for module in MODULES for path in sources(module))
-    assert n <= 2506, f"{n} uses of TRY(c ? f() : ST_OK): write `if` in new code"
+    assert n <= 2471, f"{n} uses of TRY(c ? f() : ST_OK): write `if` in new code"
 
 
 def conditional_assignments_do_not_spread() -> None:

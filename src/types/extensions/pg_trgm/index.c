@@ -94,7 +94,9 @@ static Status search(IndexSearch *s, KeyTest **out_test)
     }
     TRY(s->strategy == BY_LIKE ? trigram_set_of_like(s->fx, query, &set) : trigram_set(s->fx, query, &set));
     KeyTest *test = s->strategy < BY_LIKE ? test_of_similarity(s, set.n) : key_test(s, KEY_AND);
-    TRY(test != NULL ? add_trigrams(s, &set, test) : ST_OK);
+    if (test != NULL) {
+        TRY(add_trigrams(s, &set, test));
+    }
     *out_test = test != NULL ? test : key_test(s, KEY_ALL);
     return ST_OK;
 }
