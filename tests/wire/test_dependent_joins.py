@@ -162,7 +162,8 @@ def volatile_calls_and_locks_are_not_cached():
 
 
 def an_aggregate_with_a_volatile_step_is_not_cached():
-    draw = """create function draw(bigint, int) returns bigint language plpgsql as 'begin return nextval(''calls''); end';
+    draw = """create function draw(bigint, int) returns bigint language plpgsql as
+                'begin return nextval(''calls''); end';
               create aggregate drawn(int) (sfunc = draw, stype = bigint)"""
     side = "select drawn(id) n from project where id = t.person + 1"
     assert rows_of(f"select count(distinct n) from task t, lateral ({side}) s where t.id <= 200", draw) == [[b"200"]]
@@ -186,7 +187,8 @@ def rows_that_no_outer_row_asks_for_raise_no_error():
     fields = """create table field as select g id, g % 50 kind, case when g % 50 < 20 then g::text else 'none' end v
                   from generate_series(1, 3000) g;
                 create index on field (kind); analyze field;
-                create function is_positive(text) returns bool stable language plpgsql as 'begin return $1::int > 0; end'"""
+                create function is_positive(text) returns bool stable language plpgsql as
+                  'begin return $1::int > 0; end'"""
     nested = "select from project p where p.id = t.id and exists (select from field f where f.kind = t.person and {})"
     is_project = "f.v::int in (select id from project)"
     for test, expected in (
@@ -201,7 +203,8 @@ def a_fixed_column_keeps_the_guards_of_other_conditions():
     for test in ("(person = 0 or $2 <> '' and person = $2::int)", "$2 <> '' and person = $2::int",
                  "($2 ~ '^[0-9]+$' and person >= $2::int or $2 = 'any' and person > 0)"):
         prepare = f"prepare guarded(int, text) as select count(*) from task where person = $1 and {test}"
-        assert rows_of("execute guarded(1, '')", f"set local plan_cache_mode = force_generic_plan; {prepare}") == [[b"0"]]
+        generic = "set local plan_cache_mode = force_generic_plan"
+        assert rows_of("execute guarded(1, '')", f"{generic}; {prepare}") == [[b"0"]], test
         c.query("deallocate guarded")
 
 
