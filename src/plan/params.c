@@ -153,6 +153,7 @@ typedef struct Exposure {
     double cost;   /* of the most expensive node */
     double factor; /* by which an unguarded estimate may be too low at most; 0: there is none */
     bool has_join, has_switch;
+    bool may_use_other_index; /* a scan that costs more than planning has an unguarded filter on an indexed column */
 } Exposure;
 
 /* Returns the most rows that the scan could give, whatever its filter turns out to keep. */
@@ -200,6 +201,15 @@ static double unguarded_factor(const Planner *p, const Physical *n)
     return n->kind == PHYSICAL_MEMBER_SCAN && prunes_by_range(n->u.members) ? 1 : 0;
 }
 
+static Status look_at_unguarded(void *arg, const Expr *e)
+{
+    Look *l = arg;
+    if (l->matters || !guards_miss(l->p, e)) {
+        return ST_OK;
+    }
+    return expr_uses_columns(e, is_indexed, l, l->p->cx->err, &l->matters);
+}
+
 static Status measure_exposure(const Physical *n, Exposure *io)
 {
     TRY(plan_deeper(io->p));
@@ -207,6 +217,11 @@ static Status measure_exposure(const Physical *n, Exposure *io)
     io->factor = fmax(io->factor, unguarded_factor(io->p, n));
     io->has_join |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
     io->has_switch |= n->kind == PHYSICAL_SWITCH;
+    if (physical_is_scan(n) && n->u.scan.condition != NULL && n->cost.total > plan_threshold(io->p, COST_PLANNING)) {
+        Look l = {.p = io->p, .scan = n};
+        TRY(expr_conjuncts(n->u.scan.condition, look_at_unguarded, &l, io->p->cx->err));
+        io->may_use_other_index |= l.matters;
+    }
     for (uint32_t i = 0; physical_child(n, i) != NULL; i++) {
         TRY(measure_exposure(physical_child(n, i), io));
     }
@@ -230,7 +245,8 @@ static Status look_at_estimates(const Planner *p, bool *io_matters)
         TRY(measure_exposure(p->ctes.v[i].root, &x));
     }
     const bool may_read_needlessly = p->settings->narrow_reads && x.factor > 1;
-    p->plan->is_in_doubt = ((x.has_join || x.has_switch) && x.factor > 0) || may_read_needlessly;
+    p->plan->is_in_doubt =
+        ((x.has_join || x.has_switch) && x.factor > 0) || x.may_use_other_index || may_read_needlessly;
     *io_matters |= x.has_join && x.cost * x.factor > plan_threshold(p, WORTH_REPLAN_JOIN);
     return ST_OK;
 }

@@ -134,6 +134,25 @@ def a_cheap_run_is_not_planned_and_a_costly_one_is():
     assert custom_plans_for(["null"] * 10) == 0
 
 
+def an_optional_filter_on_one_table_gets_its_index():
+    c.query("prepare recent(int, text) as select id from note where id <= $1 and ($2 is null or slug = $2)")
+    for _ in range(4):
+        rows("execute recent(3000, null)")
+    read, answer = rows_read(lambda: rows("execute recent(3000, 'team 7')"))
+    assert read < 1500 and len(answer) == 2, (read, answer)
+
+
+def an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join():
+    c.query("""create table topic as select i id, 'Topic-' || i title from generate_series(1, 5000) i;
+        create function canonical(text) returns text language sql as $$ select replace(lower($1), '-', '_') $$;
+        create function or_none(text) returns text immutable language sql as $$ select coalesce($1, 'none') $$;
+        create index on topic (canonical(title)); create index on topic (or_none(title)); analyze topic""")
+    joined = "select count(*) from note left join topic on topic.id = note.at where "
+    read, answer = rows_read(lambda: number(joined + "canonical(title) = 'topic_5'"))
+    assert read < 10 and answer == 1, (read, answer)
+    assert number(joined + "or_none(title) = 'none'") == 10000
+
+
 def a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan():
     c.query("set debug_threshold_divisor = 4")
     for limit in 5, 2000:
@@ -352,6 +371,8 @@ with server.Server(sys.argv[1]) as node:
     tap.run(literals_are_planned_by_their_frequency, so_are_parameters, so_are_variables,
             so_are_the_settings_of_a_policy, a_wide_range_gets_another_plan_than_a_short_one,
             unindexed_and_negated_conditions_get_plans_for_their_values, a_cheap_run_is_not_planned_and_a_costly_one_is,
+            an_optional_filter_on_one_table_gets_its_index,
+            an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join,
             a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan,
             explain_shows_the_cached_plan_of_a_text, an_optional_filter_causes_no_serialization_failure,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,

@@ -362,8 +362,19 @@ static Status bind_value(Binder *b, const UserFn *u, AstNode *node, const Expr *
     return routine_result(b, &result, &e, 1, out);
 }
 
-static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool to_judge, const Expr **out)
+static bool is_null_for_any_null(const Uses *uses)
 {
+    bool is = uses->is_strict && uses->n > 0;
+    for (uint32_t i = 0; i < uses->n; i++) {
+        is &= uses->counts[i] > 0;
+    }
+    return is;
+}
+
+/* With `out_is_strict`, the body is only judged, and *out names stand-ins for the arguments. */
+static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool *out_is_strict, const Expr **out)
+{
+    const bool to_judge = out_is_strict != NULL;
     const uint16_t bound_outside = EXPR_HAS_SET | EXPR_HAS_CASE_VALUE | EXPR_HAS_DOMAIN_VALUE;
     const Expr *stand_ins[FN_ARGS_MAX], *e = NULL;
     Uses uses = {.args = args, .first = b->owners.n, .n = u->row.nargs, .is_strict = true};
@@ -402,12 +413,16 @@ static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool t
         return ST_OK;
     }
     *out = e;
-    return to_judge ? ST_OK : substitute(b, u, e, &uses, out);
+    if (to_judge) {
+        *out_is_strict = is_null_for_any_null(&uses);
+        return ST_OK;
+    }
+    return substitute(b, u, e, &uses, out);
 }
 
 Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out)
 {
-    TRY(expand(b, u, args, false, out));
+    TRY(expand(b, u, args, NULL, out));
     const Expr *e = *out;
     const bool keeps_modifier = e != NULL && u->result.domain == 0 && (e->type.typmod != -1 || e->type.domain != 0);
     return keeps_modifier ? expr_relabel(&b->c.b, e, -1, location, out) : ST_OK;
@@ -418,10 +433,14 @@ Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *ar
     const bool must_be_immutable = s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_PARTITION_KEY ||
                                                  s->place == PLACE_INDEX_WHERE || s->place == PLACE_GENERATED);
     const Expr *body = NULL;
-    if ((*io)->row.volatility == 'i' || !(b->inlines || must_be_immutable || b->inlined != NULL)) {
+    bool is_strict = false;
+    const bool may_be_immutable =
+        (*io)->row.volatility != 'i' && (b->inlines || must_be_immutable || b->inlined != NULL);
+    const bool may_be_strict = b->inlines && ((*io)->row.flags & FN_STRICT) == 0;
+    if (!may_be_immutable && !may_be_strict) {
         return ST_OK;
     }
-    TRY(expand(b, *io, args, true, &body));
+    TRY(expand(b, *io, args, &is_strict, &body));
     if (body == NULL || expr_volatility(body) != 'i') {
         return ST_OK;
     }
@@ -430,6 +449,9 @@ Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *ar
         return ctx_nomem(b->cx, sizeof *u);
     }
     u->row.volatility = 'i';
+    if (may_be_strict && is_strict) { /* so that a condition on the call turns an outer join into an inner one */
+        u->row.flags |= FN_STRICT;
+    }
     *io = u;
     return ST_OK;
 }

@@ -67,7 +67,7 @@ STATUS routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32
 /*
  * Replaces *io by a copy marked immutable if the function's inlined body would be immutable. PostgreSQL checks an index
  * or a generated column for immutability after inlining, so this applies there, and in queries that are to match such
- * an index.
+ * an index. In such a query the copy is also marked strict if that body is NULL for each NULL argument.
  */
 STATUS routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io);
 
