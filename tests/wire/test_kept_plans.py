@@ -153,6 +153,22 @@ def an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join():
     assert number(joined + "or_none(title) = 'none'") == 10000
 
 
+def a_trial_does_not_build_a_large_bitmap():
+    c.query("""create table stay as select i id, i % 2 = 0 is_paid, int4range(i, i + 3) days
+        from generate_series(1, 60000) i; create index on stay using gist (days); analyze stay;
+        prepare stays(int) as select id from stay where days && int4range($1, null) limit 1""")
+    pages = "select pg_stat_get_xact_blocks_fetched('stay_days_idx'::regclass)"
+    c.query("begin; set local plan_cache_mode = force_generic_plan")
+    before = number(pages)
+    rows("execute stays(0)")
+    whole_index = number(pages) - before
+    c.query("set local plan_cache_mode = auto")
+    for _ in range(4):
+        before = number(pages)
+        assert len(rows("execute stays(0)")) == 1 and number(pages) - before < whole_index / 4
+    c.query("commit")
+
+
 def a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan():
     c.query("set debug_threshold_divisor = 4")
     for limit in 5, 2000:
@@ -373,7 +389,7 @@ with server.Server(sys.argv[1]) as node:
             unindexed_and_negated_conditions_get_plans_for_their_values, a_cheap_run_is_not_planned_and_a_costly_one_is,
             an_optional_filter_on_one_table_gets_its_index,
             an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join,
-            a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan,
+            a_trial_does_not_build_a_large_bitmap, a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan,
             explain_shows_the_cached_plan_of_a_text, an_optional_filter_causes_no_serialization_failure,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,
             an_unnamed_statement_means_what_a_new_one_would, new_sessions_take_the_plans_of_ended_ones,

@@ -7,15 +7,22 @@
  *
  * A row is rechecked against the source's condition if the source is not exact, or if the row comes from a whole page of a lossy set. A
  * pinned scan asks no source: its address is given, and it is rechecked too.
+ *
+ * A source cannot be paused. So during a turn (switch/meter.h) it is stopped once it has given more TIDs than the turn pays for, and
+ * the next step starts it again with four times that allowance.
  */
 #include "access/heap/rows_prefetch.h"
+#include "base/minmax.h"
+#include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "exec/scan/tid_source.h"
+#include "exec/switch/meter.h"
+#include "plan/cost/cost_model.h"
 #include "txn/purge/page_tids.h"
 
-enum { STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
+enum { STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20, ALLOWANCE_GROWTH = 4 };
 
 typedef struct BitmapScan {
     ScanMap map;
@@ -24,8 +31,9 @@ typedef struct BitmapScan {
     ScanFilter filter;
     TidRun source;
     TidSet set;
-    size_t at;      /* next entry of the set */
-    Tid *page_tids; /* [HEAP_SLOTS_MAX] of the whole page being read; NULL until there is one */
+    uint64_t tids_exceeded; /* the largest allowance that was too small; 0 = none */
+    size_t at;              /* next entry of the set */
+    Tid *page_tids;         /* [HEAP_SLOTS_MAX] of the whole page being read; NULL until there is one */
     uint32_t page_at, n_page_tids;
     uint64_t marks[VECTOR_SIZE / 64]; /* rows of op->out to be rechecked */
     uint64_t fetched;                 /* rows since the start */
@@ -66,6 +74,28 @@ static Status bitmap_open(Op *op)
 
 /* ---- addresses ---- */
 
+/* Fills the set during a turn. If the turn does not pay for all TIDs, it leaves the set empty and the scan not started. */
+static Status collect_in_turn(Op *op, BitmapScan *s)
+{
+    Exec *e = op->exec;
+    const double paid = MIN(MAX(e->turn_end - meter_read(e), 0.0) / WORK_OF_COLLECTED_TID, (double)UINT32_MAX);
+    const uint64_t least = MAX((uint64_t)op_threshold(op, TURN_STEP_TIDS), ALLOWANCE_GROWTH * s->tids_exceeded);
+    const uint64_t allowed = MAX((uint64_t)paid, least);
+    TidAllowance allowance = {.left = allowed};
+    s->set.allowance = &allowance;
+    const Status st = tid_run_collect(op, &s->source, &s->set);
+    s->set.allowance = NULL;
+    if (!allowance.is_exceeded || (st != ST_OK && st != ST_WOULD_BLOCK)) {
+        return st;
+    }
+    COUNT_PATH(bitmap_started_again);
+    tid_set_done(&s->set);
+    s->tids_exceeded = MAX(allowed, (uint64_t)1);
+    s->started = false;
+    e->work += (double)allowed * WORK_OF_COLLECTED_TID;
+    return ST_OK;
+}
+
 static Status start(Op *op, BitmapScan *s)
 {
     const PhysicalScan *scan = &op->node->u.scan;
@@ -80,7 +110,7 @@ static Status start(Op *op, BitmapScan *s)
     if (pinned != NULL) {
         return tid_set_add(&s->set, &pinned->tid, pinned->tid.v != 0);
     }
-    TRY(tid_run_collect(op, &s->source, &s->set));
+    TRY(meter_is_running(op->exec) ? collect_in_turn(op, s) : tid_run_collect(op, &s->source, &s->set));
     s->exact = s->exact && !s->set.inexact;
     return tid_set_sort(&s->set);
 }
@@ -189,7 +219,7 @@ static Status bitmap_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     } else {
         TRY(fetch_rows(op, s));
     }
-    *out_answer = s->n == 0 ? EXEC_DONE : EXEC_OUTPUT;
+    *out_answer = s->n == 0 && s->started ? EXEC_DONE : EXEC_OUTPUT;
     TRY(s->n > 0 ? scan_filter(op, &s->filter, s->marks, 0, op->out) : ST_OK);
     s->given = op->out->count;
     return ST_OK;
@@ -210,6 +240,7 @@ static bool bitmap_renew(Op *op)
     BitmapScan *s = op->state;
     arena_done(&s->strings);
     arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
+    s->tids_exceeded = 0;
     return bitmap_restart(op) == ST_OK;
 }
 

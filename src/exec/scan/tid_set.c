@@ -145,6 +145,13 @@ Status tid_set_add(TidSet *s, const Tid *tids, size_t n)
     if (n == 0) {
         return ST_OK;
     }
+    if (s->allowance != NULL) {
+        s->allowance->is_exceeded |= n > s->allowance->left;
+        if (s->allowance->is_exceeded) {
+            return ST_WOULD_BLOCK;
+        }
+        s->allowance->left -= n;
+    }
     if (s->n + n > s->capacity && !vec_grow(&e->budget, (void **)&s->v, &s->capacity, s->n + n, sizeof *s->v)) {
         return ctx_nomem(e->cx, (s->n + n) * sizeof *s->v);
     }

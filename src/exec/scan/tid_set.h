@@ -13,8 +13,15 @@
 
 #include "exec/scan/key_tests.h"
 
+/* How many TIDs may still be added to the sets that share it. */
+typedef struct TidAllowance {
+    uint64_t left;
+    bool is_exceeded; /* the sets are incomplete */
+} TidAllowance;
+
 typedef struct TidSet {
     Op *op;
+    TidAllowance *allowance; /* NULL = none */
     Tid *v;
     size_t n, capacity;
     size_t limit;   /* of n */
@@ -41,7 +48,10 @@ static inline bool tid_is_whole_page(Tid tid)
 void tid_set_init(TidSet *s, Op *op);
 /* Frees the set's memory and leaves it empty. The set may be zeroed. */
 void tid_set_done(TidSet *s);
-/* Adds `n` TIDs, which may be in any order and may repeat. The set becomes lossy if it outgrows its limit. */
+/*
+ * Adds `n` TIDs, which may be in any order and may repeat. The set becomes lossy if it outgrows its limit. Returns
+ * ST_WOULD_BLOCK, without recording an error, if the TIDs exceed the set's allowance.
+ */
 STATUS tid_set_add(TidSet *s, const Tid *tids, size_t n);
 /*
  * Adds the TIDs of the entries in a range of a B+tree that pass `tests`. Under SERIALIZABLE it records the range as

@@ -169,8 +169,10 @@ static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *
     TidSet all, next;
     tid_set_init(&all, op);
     tid_set_init(&next, op);
+    all.allowance = io_set->allowance;
     Status st = tid_run_collect(op, &m->v[0], &all);
     for (uint32_t i = 1; i < source->n_members && st == ST_OK && all.n > 0; i++) {
+        next.allowance = io_set->allowance;
         st = tid_run_collect(op, &m->v[i], &next);
         if (st == ST_OK) {
             st = tid_set_intersect(&all, &next);

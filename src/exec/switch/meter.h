@@ -11,6 +11,8 @@
 
 /* During a turn, a step of an operator reads at most so many pages, and evaluates a subquery or a routine for at most so many rows. */
 enum { TURN_STEP_PAGES = 32, TURN_STEP_ROWS = 32 };
+/* A bitmap scan may collect so many TIDs in one step, however little is left of the turn. */
+enum { TURN_STEP_TIDS = 4096 };
 
 /* Returns whether a plan of a switch is having its turn. Its operators must then keep their steps short. */
 static inline bool meter_is_running(const Exec *e)

@@ -103,6 +103,7 @@
 #define WORK_OF_PAGE 0.5           /* a page that is touched */
 #define WORK_OF_STEP 0.2           /* a step of an operator */
 #define WORK_OF_PASSED_ROW 0.015   /* a row that a scan tests on its page, or that an operator passes on */
+#define WORK_OF_COLLECTED_TID 0.02 /* a TID that an index adds to a bitmap */
 #define WORK_OF_FETCHED_ROW 0.2    /* a row that is fetched by its TID */
 #define WORK_OF_COLLECTED_ROW 0.06 /* a row that enters or probes a hash table, or enters a top-N sort */
 #define WORK_OF_CALL 0.05   /* a call of a built-in function, other than a comparison, on a value of variable length */
