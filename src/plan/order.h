@@ -20,6 +20,7 @@ typedef struct EarlyStop {
     bool was_chosen;     /* a scan or a join was chosen because it can stop early */
     bool was_rejected;   /* such a scan or join was possible, but was estimated to cost more */
     bool is_by_distance; /* a scan by distance was chosen */
+    bool has_risky_sort; /* a table is sorted before look-ups that are cheap only if its first rows find partners */
     /* With row locks or volatile calls below the LIMIT: the sort that is planned twice, and the LIMIT. NULL otherwise. */
     const Rel *sort, *limit;
 } EarlyStop;

@@ -197,6 +197,19 @@ def a_table_without_an_index_for_the_order_is_sorted_before_its_joins():
     assert ids(fails_for_one) == [2]
 
 
+def a_sorted_table_whose_rows_find_few_partners_has_a_way_out():
+    c.query("""create table sale as select i id, i * 7 % 20011 total from generate_series(1, 20000) i;
+        create table line as select i / 4 sale, 1 + (i = 40)::int * 100 amount from generate_series(4, 80003) i;
+        create index on line (sale); analyze sale, line""")
+    large = "id in (select sale from line group by sale having sum(amount) > 100)"
+    for scale in 1, 0.01, 100:
+        for condition in large, f"id % 2 = 0 and {large}":
+            sql = f"select id from sale where {condition} order by total desc limit 5"
+            settings = f"set local debug_estimate_scale = {scale}"
+            nodes = run_of(sql, settings)
+            assert max(n["Actual Loops"] for n in nodes) < 3000 and ids(sql, settings) == [10], (sql, scale, nodes)
+
+
 def nulls_in_an_equal_column_do_not_hide_the_maximum():
     c.query("""create table mention (n int, post int) partition by list (n); create index on mention (post);
         create table mention_0 partition of mention for values in (0);
@@ -217,4 +230,4 @@ with server.Server(sys.argv[1]) as node:
             each_rescan_chooses_again, side_effects_happen_once, only_the_returned_rows_are_locked,
             an_error_that_one_plan_avoids_is_not_raised, a_cancel_ends_both_plans, a_cached_executor_starts_afresh,
             an_equal_column_gives_the_order, a_table_without_an_index_for_the_order_is_sorted_before_its_joins,
-            nulls_in_an_equal_column_do_not_hide_the_maximum)
+            a_sorted_table_whose_rows_find_few_partners_has_a_way_out, nulls_in_an_equal_column_do_not_hide_the_maximum)

@@ -23,6 +23,7 @@ enum {
 };
 
 #define SORT_FIRST_MARGIN 0.5
+#define SORT_FIRST_RISK 2.0 /* look-ups for all rows that cost so many times the best plan for all rows */
 
 typedef struct Lead {
     uint32_t leaf;
@@ -31,6 +32,7 @@ typedef struct Lead {
     PlanOrder order;     /* for the leaf */
     bool has_equal_keys; /* columns of the leaf stand for keys of other leaves in it */
     bool is_sorted;      /* all rows of the leaf are sorted, since no index has the order */
+    bool is_risky;       /* it is sorted, and far worse than the plan for all rows if few rows find partners */
     const JoinTree *tree;
     double price;
     double first_part; /* of the rows, that will be read */
@@ -169,6 +171,16 @@ static PhysicalCost cost_after_sort(const Planner *p, const PlanOrder *o, const 
     return sorted;
 }
 
+static bool may_lose_rows(const Group *g, uint32_t leader)
+{
+    for (uint32_t i = 0; i < g->n; i++) {
+        if (i != leader && g->v[i].kind != LOGICAL_LEFT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Costs the join order that begins with `leaf` and delivers the first rows in the order `o`. `all` is the cheapest plan
  * for all rows. out->tree is NULL if the leaf cannot come first.
@@ -215,6 +227,10 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
     out->price = cost_in_order(g->p, &cautious, n_served, &cost);
     /* The sort is paid for even if a later join has no rows at all, so a small gain is not worth it. */
     out->price += out->is_sorted ? SORT_FIRST_MARGIN * cost.startup : 0;
+    out->is_risky = out->is_sorted && cost.total > SORT_FIRST_RISK * all->cost.total && may_lose_rows(g, leaf);
+    if (out->is_risky) { /* It may spend only the share of the other plan's cost that a switch grants to a guess. */
+        out->price /= SWITCH_GUESS_SHARE;
+    }
     return ST_OK;
 }
 
@@ -264,6 +280,9 @@ Status join_for_first_rows(Group *g, const PlanOrder *o, const JoinTree **io)
     }
     if (best.tree == NULL) {
         return ST_OK;
+    }
+    if (best.is_risky && o->stop != NULL && !g->p->in_trial) {
+        o->stop->has_risky_sort = true;
     }
     COUNT_PATH(plan_join_for_first_rows);
     *io = best.tree;

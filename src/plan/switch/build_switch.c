@@ -296,10 +296,11 @@ Status build_switch(Planner *p, const SwitchRequest *request, Physical **out)
     const uint32_t n_placed = p->placed.n, n_guesses = p->plan->n_guesses;
     EarlyStop stop = {.policy = EARLY_STOP_BY_COST};
     TRY(request->build(p, request->arg, &stop, out));
-    if (!(stop.was_chosen || stop.was_rejected) || stop.is_by_distance || !may_switch(p, request)) {
+    const bool has_other_plan = stop.was_chosen || stop.was_rejected || stop.has_risky_sort;
+    if (!has_other_plan || stop.is_by_distance || !may_switch(p, request)) {
         return ST_OK;
     }
-    if (stop.was_chosen && !sorts_all(*out)) {
+    if ((stop.was_chosen || stop.has_risky_sort) && !sorts_all(*out)) {
         return add_complete_plan(p, request, n_placed, out);
     }
     return add_early_plan(p, request, n_placed, p->plan->n_guesses > n_guesses, out);
