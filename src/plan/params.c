@@ -251,6 +251,21 @@ static Status look_at_estimates(const Planner *p, bool *io_matters)
     return ST_OK;
 }
 
+/* The root's cost leaves out the WITH queries and the subqueries that run once. */
+static double cost_of_dearest_part(const Planner *p)
+{
+    double cost = p->plan->root->cost.total;
+    for (uint32_t i = 0; i < p->ctes.n; i++) {
+        cost = fmax(cost, p->ctes.v[i].root->cost.total);
+    }
+    for (uint32_t i = 0; i < p->subplans.n; i++) {
+        if (p->subplans.v[i].n_params == 0 && !subplan_is_reserve(p, i)) {
+            cost = fmax(cost, p->subplans.v[i].root->cost.total);
+        }
+    }
+    return cost;
+}
+
 Status params_decide(Planner *p)
 {
     PhysicalPlan *plan = p->plan;
@@ -276,6 +291,7 @@ Status params_decide(Planner *p)
     plan->guards = guards;
     COUNT_PATH_IF(plan_wants_parameters, l.matters);
     plan->wants_params = l.matters;
+    plan->trial_estimate = cost_of_dearest_part(p);
     plan->may_be_abandoned = (plan->wants_params || plan->is_in_doubt || plan->guards != NULL) &&
                              plan->statement->read_only && logical_calls_only(plan->statement, NULL);
     return ST_OK;

@@ -542,6 +542,7 @@ typedef struct PhysicalPlan {
     bool wants_params; /* with the values of parameters at hand the plan might be much better */
     bool is_in_doubt; /* it might be better with them: a choice rests on an estimate that no guard checks */
     bool may_be_abandoned; /* it depends on such values, and is a query without side effects (session/statement/trial_run.h) */
+    double trial_estimate; /* then the highest cost among its root, its WITH queries and its subqueries that run once */
     bool lacks_guards; /* an estimate that needs a guard has none, for lack of room */
     bool is_outline;   /* it has only `statement` and `output`, and cannot run (plan_outline) */
     uint32_t n_guesses; /* selectivities that were estimated without any statistics */

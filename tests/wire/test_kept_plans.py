@@ -169,6 +169,17 @@ def a_trial_does_not_build_a_large_bitmap():
     c.query("commit")
 
 
+def a_costly_with_query_is_not_computed_twice():
+    c.query("""create table large (i int primary key, k int);
+        insert into large select i, i % 7 from generate_series(1, 200000) i; analyze large;
+        prepare sums(int) as
+          with s as materialized (select k, sum(i) total from large where i % $1 >= 0 group by k)
+          select count(*) from s a join s b using (k)""")
+    for _ in range(4):
+        read, answer = rows_read(lambda: number("set local max_parallel_workers_per_gather = 0; execute sums(2)"))
+        assert 0 < read < 30000 and answer == 7, (read, answer)
+
+
 def a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan():
     c.query("set debug_threshold_divisor = 4")
     for limit in 5, 2000:
@@ -389,6 +400,7 @@ with server.Server(sys.argv[1]) as node:
             unindexed_and_negated_conditions_get_plans_for_their_values, a_cheap_run_is_not_planned_and_a_costly_one_is,
             an_optional_filter_on_one_table_gets_its_index,
             an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join,
+            a_costly_with_query_is_not_computed_twice,
             a_trial_does_not_build_a_large_bitmap, a_trial_gives_each_row_once_and_hides_errors_of_the_generic_plan,
             explain_shows_the_cached_plan_of_a_text, an_optional_filter_causes_no_serialization_failure,
             variants_are_kept_and_explained, more_variants_than_are_kept, hundreds_of_texts_are_planned_twice_each,

@@ -33,7 +33,7 @@ bool trial_run_is_possible(const Portal *p)
             ->narrow_reads) { /* All that a trial reads would count in the conflicts of a serializable transaction. */
         return false;
     }
-    return physical->root->cost.total <= COST_TRIAL_ESTIMATE * planning_work(p->plan);
+    return physical->trial_estimate <= COST_TRIAL_ESTIMATE * planning_work(p->plan);
 }
 
 bool trial_run_is_due(Plan *plan)
