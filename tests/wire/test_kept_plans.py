@@ -151,6 +151,15 @@ def an_indexed_sql_function_that_keeps_nulls_reduces_an_outer_join():
     read, answer = rows_read(lambda: number(joined + "canonical(title) = 'topic_5'"))
     assert read < 10 and answer == 1, (read, answer)
     assert number(joined + "or_none(title) = 'none'") == 10000
+    c.query("""create function plus(int, int) returns int immutable language sql as 'select $1 + $2';
+        create unique index on topic (coalesce(plus(id, null), id))""")
+    upsert = "insert into topic values (1, '') on conflict (coalesce(plus(id, null), id)) do nothing"
+    assert c.query(upsert)[-1].tag == "INSERT 0 0"
+    c.query("""create schema aside; create function aside.one() returns int immutable return 1;
+        set search_path = public, aside;
+        create function next_of(int) returns int immutable language sql as 'select $1 + one()';
+        create index on topic (next_of(id)); reset search_path""")
+    assert rows("select from topic where false and next_of(id) = 3") == []
 
 
 def a_trial_does_not_build_a_large_bitmap():

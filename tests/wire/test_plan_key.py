@@ -163,6 +163,14 @@ def an_sql_function_reads_its_literals_under_the_settings_of_each_query():
     for order, expected in ("MDY", "2020-01-02"), ("DMY", "2020-02-01"), ("MDY", "2020-01-02"):
         c.query(f"set DateStyle = 'ISO, {order}'")
         assert [value(c, "select opening()") for _ in range(3)] == [expected] * 3
+    c.query("""set TimeZone = 'UTC';
+        create function is_new(timestamptz) returns bool stable language sql as
+          $$ select $1 >= '2020-01-01' from kind limit 1 $$;
+        create function is_new_in_tokyo(timestamptz) returns bool stable language sql set TimeZone = 'Asia/Tokyo' as
+          $$ select is_new($1) from kind limit 1 $$""")
+    moments = "select timestamptz '2019-12-31 20:00+00' + id * interval '1 s' t from item offset 0"
+    counts = "count(*) filter (where is_new(t)), count(*) filter (where is_new_in_tokyo(t))"
+    assert [tuple(row) for row in cells(c, f"select {counts} from ({moments}) m")] == [("0", "3000")]
 
 
 def settings_that_have_ended_keep_the_cached_plans():

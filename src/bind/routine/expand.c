@@ -7,6 +7,8 @@
  * an index uses is never inlined, because queries must look like the index's key. Nor is one that would run with other rights
  * than the statement (authors.h), unless its body is immutable.
  */
+#include <string.h>
+
 #include "bind/derive/collation.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/authors.h"
@@ -428,6 +430,17 @@ Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32
     return keeps_modifier ? expr_relabel(&b->c.b, e, -1, location, out) : ST_OK;
 }
 
+/* A strict call with such an argument would be folded to NULL, and then no longer match the index. */
+static bool may_have_constant_null(const Expr *const *args, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (expr_is_row_free(args[i]) && (!expr_is_const(args[i]) || expr_is_null_const(args[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io)
 {
     const bool must_be_immutable = s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_PARTITION_KEY ||
@@ -436,11 +449,17 @@ Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *ar
     bool is_strict = false;
     const bool may_be_immutable =
         (*io)->row.volatility != 'i' && (b->inlines || must_be_immutable || b->inlined != NULL);
-    const bool may_be_strict = b->inlines && ((*io)->row.flags & FN_STRICT) == 0;
+    const bool may_be_strict =
+        b->inlines && ((*io)->row.flags & FN_STRICT) == 0 && !may_have_constant_null(args, (*io)->row.nargs);
     if (!may_be_immutable && !may_be_strict) {
         return ST_OK;
     }
-    TRY(expand(b, *io, args, &is_strict, &body));
+    const Status st = expand(b, *io, args, &is_strict, &body);
+    if (st != ST_OK && !may_be_immutable && strncmp(status_sqlstate(st), "42", 2) == 0) {
+        err_clear(b->cx->err); /* The call reports a name that the body does not find, if it is ever made. */
+        return ST_OK;
+    }
+    TRY(st);
     if (body == NULL || expr_volatility(body) != 'i') {
         return ST_OK;
     }

@@ -105,13 +105,30 @@ static bool has_row_security(const LogicalStatement *l)
     return has;
 }
 
-Status first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan)
+/* Takes the first plan if another query has had the statement planned under other settings since. */
+static Status take_for_same_role(Session *s, Plan *first, const Statement *st, Plan **out_plan)
+{
+    bool is_good = false;
+    if (st->plan != NULL && st->plan->key.settings_hash == first->key.settings_hash) {
+        return ST_OK;
+    }
+    TRY(plan_lock(s, first, &is_good));
+    if (is_good) {
+        TRY(plan_may_run(s, first));
+        *out_plan = plan_keep(first);
+    }
+    return ST_OK;
+}
+
+Status first_plan_take(Session *s, const FirstPlan *first, const Statement *statement, Plan **out_plan)
 {
     Plan *p = first->plan;
     bool is_protected = false, is_good = false;
     *out_plan = NULL;
-    if (p == NULL || p->key.names.role == s->role || first->own_definitions != s->own->reads.own_definitions ||
-        has_row_security(p->logical)) {
+    if (p != NULL && p->key.names.role == s->role) {
+        return take_for_same_role(s, p, statement, out_plan);
+    }
+    if (p == NULL || first->own_definitions != s->own->reads.own_definitions || has_row_security(p->logical)) {
         return ST_OK;
     }
     /* A plan for another role lacks the precautions that a protected role needs. */

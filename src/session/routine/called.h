@@ -33,9 +33,10 @@ STATUS called_routine_plans(Session *s, CalledRoutine *called, uint32_t n);
 void called_routines_forget(Session *s, Portal *query);
 
 /*
- * Sets *out_plan to first->plan, held and locked, if the role has changed since it was made and it may still run; otherwise to
- * NULL. Fails with 42501 if the present role lacks a privilege on its tables and has the same search path.
+ * Sets *out_plan to first->plan, held and locked, if it may still run and the statement's own plan would not do: the role has
+ * changed, or that plan was made under other settings. Otherwise sets it to NULL.
+ * Fails with 42501 if the present role lacks a privilege on its tables and has the same search path.
  */
-STATUS first_plan_take(Session *s, const FirstPlan *first, Plan **out_plan);
+STATUS first_plan_take(Session *s, const FirstPlan *first, const Statement *statement, Plan **out_plan);
 
 #endif

@@ -244,7 +244,7 @@ static Status choose_plan(Session *s, Portal *p, const Statement *st, bool *out_
 Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n)
 {
     if (s->own->frame->first_plan != NULL) {
-        TRY(first_plan_take(s, s->own->frame->first_plan, &p->plan));
+        TRY(first_plan_take(s, s->own->frame->first_plan, st, &p->plan));
         if (p->plan != NULL) { /* A plan for the values would analyse the statement again. */
             TRY(read_params(s, p, values, n));
             return lock_members(s, p, st);
