@@ -31,11 +31,21 @@ def leader_of_group():
 
 
 def await_even_leads():
-    """No lead moves afterwards."""
+    """No lead moves afterwards, and placed sessions run in the group.
+
+    The manager may begin to move this group's lead and then move another one. The group refuses sessions for ten more
+    seconds then. They run in home, where they cannot prepare a change of the group's rows."""
     def are_even():
         with at_home() as c:
             return one(c, "select count(distinct node) from rustdb_replicas where role = 'leader'") == "3"
+
+    def takes_sessions():
+        with placed() as c:
+            prepare(c, KEYS[0], "probe")
+            c.query("rollback prepared 'probe'")
+        return True
     wait_until(are_even, "a lead on each node")
+    wait_until(takes_sessions, "a session in the group")
 
 
 def placed(**more):
