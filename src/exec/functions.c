@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "exec/collect.h"
 #include "exec/long_values/used_columns.h"
+#include "types/call_site.h"
 
 enum { SCRATCH_BYTES = 4096 };
 
@@ -20,7 +21,7 @@ typedef struct SetCall {
     const PhysicalFunction *f;
     const FnCall *call; /* f->fn, or its copy by op_find_used_fields */
     SrfState *state;
-    void *site;     /* of a KERNEL_SITE function, for all its starts */
+    CallSite site;  /* of a KERNEL_SITE function, for all its starts */
     Arena arena;    /* of the state */
     Chunk *buffer;  /* its columns; NULL: it writes into the output */
     Vector **out;   /* [n_columns] where it writes */
@@ -97,7 +98,7 @@ static void lockstep_end(Lockstep *l)
         SetCall *c = &l->calls[i];
         if (c->f != NULL) {
             srf_end(c->state);
-            fn_site_free(&c->f->fn, &c->site);
+            fn_site_free(&c->f->fn, &c->site.object);
             arena_done(&c->arena);
         }
         if (c->buffer != NULL) {
@@ -148,7 +149,7 @@ static Status lockstep_start(Op *op, Lockstep *l, uint32_t row)
             c->value = l->args.values[f->first_arg];
         } else {
             fx.call = &f->fn;
-            fx.site = (f->fn.flags & KERNEL_SITE) != 0 ? &c->site : NULL;
+            fx.site = (f->fn.flags & KERNEL_SITE) != 0 ? &c->site.object : NULL;
             st = srf_start(&fx, c->call, f->def, l->values + f->first_arg, &c->arena, &c->state);
         }
     }

@@ -56,7 +56,7 @@ void expr_state_free(ExprState *s)
     for (uint32_t i = 0; i < s->program->nsteps; i++) {
         const Step *t = &s->program->steps[i];
         if (t->has_site) {
-            fn_site_free(&t->expr->u.call->call, &s->steps[i].site);
+            fn_site_free(&t->expr->u.call->call, &s->steps[i].site.object);
         }
         vec_done(s->steps[i].own);
         vec_done(s->steps[i].equal);
@@ -223,7 +223,8 @@ static bool all_constant(const Vector *const *args, uint32_t n)
 Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *const *args, uint32_t nargs,
                    const uint16_t *sel, uint32_t n, Vector *out)
 {
-    s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site : NULL;
+    s->steps[id].site.arg_serial = step_arg_serial;
+    s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site.object : NULL;
     const uint64_t n_effects = expr_count_effects(s->cx);
     Status st = fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {

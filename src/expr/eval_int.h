@@ -10,6 +10,7 @@
 #include "expr/failure.h"
 #include "expr/long_ref.h"
 #include "os/thread.h"
+#include "types/call_site.h"
 
 typedef enum StepKind {
     STEP_CONST,
@@ -92,7 +93,7 @@ typedef struct StepState {
     bool is_read;       /* some user of the result needs its bytes */
     uint64_t batch; /* when own was last reset */
     uint64_t env;   /* row-free: env_serial it was made for */
-    void *site;
+    CallSite site;
     InSet *in;
     ElementCheck *elements;
 } StepState;
@@ -193,6 +194,9 @@ STATUS eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
 STATUS eval_long_substring(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void references_analyze(ExprState *s);
 bool root_passes_references(const ExprState *s, uint32_t i);
+
+/* eval_serial.c: CallSite.arg_serial of all steps. */
+uint64_t step_arg_serial(const FnCtx *fx, unsigned arg, const StrView *value);
 
 /* fn_invoke for step `id` into `out`, its site given, an error's row recorded. */
 STATUS step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *const *args, uint32_t nargs,

@@ -8,6 +8,7 @@
 #include "access/long/long_compress.h"
 #include "access/heap/rows_ahead.h"
 #include "base/try.h"
+#include "expr/long_serial.h"
 #include "os/thread.h"
 #include "txn/long_read.h"
 
@@ -125,7 +126,7 @@ typedef enum LongPart { PART_WHOLE, PART_FIRST_BYTES, PART_FIRST_CHARACTERS } Lo
 
 typedef struct LongEntry {
     struct LongEntry *next;
-    uint64_t place;
+    uint64_t place, serial;
     uint32_t len, n_pins;
     char bytes[] VALUE_ALIGNED;
 } LongEntry;
@@ -134,6 +135,18 @@ typedef struct LongPin {
     LongEntry *entry;
     struct LongPin *next;
 } LongPin;
+
+static uint64_t next_serial(void)
+{
+    static _Atomic uint64_t last;
+    return atomic_fetch_add_explicit(&last, 1, memory_order_relaxed) + 1; /* Relaxed: it only has to be unique. */
+}
+
+uint64_t long_value_serial(const StrView *value)
+{
+    ASSERT(value->len > STRVIEW_INLINE);
+    return ((const LongEntry *)(value->ptr - offsetof(LongEntry, bytes)))->serial;
+}
 
 static void drop_entries(LongCache *c, bool pinned_too)
 {
@@ -196,7 +209,7 @@ static Status find_entry(LongCache *c, const LongRef *ref, bool is_prefix, LongE
     if (entry == NULL) {
         return ctx_nomem(c->cx, len);
     }
-    *entry = (LongEntry){.next = c->entries, .place = place, .len = len};
+    *entry = (LongEntry){.next = c->entries, .place = place, .serial = next_serial(), .len = len};
     const Status st = fill_entry(c, ref, entry);
     if (st != ST_OK) {
         mem_free(c->budget, entry, sizeof *entry + len);

@@ -10,6 +10,7 @@ expr_sources = files(
   'eval_in.c',
   'eval_like.c',
   'eval_long.c',
+  'eval_serial.c',
   'long_ref.c',
   'fold.c',
   'imply.c',

@@ -187,8 +187,55 @@ def points_in_areas_are_exact():
         assert (covers[0][0] == b"t") == ((bx - ax) * (py - ay) >= (by - ay) * (px - ax)), x
 
 
+def star(vertices, radius):
+    """A polygon with integer vertices. `radius` is an expression of the vertex's number k."""
+    return f"""(select ST_MakePolygon(ST_MakeLine(ST_Point(round(r * cos(a)), round(r * sin(a))) order by n))
+        from generate_series(0, {vertices}) n, mod(n, {vertices}) k, float8mul(2 * pi() / {vertices}, k) a,
+        float8pl(0, {radius}) r)"""
+
+
+def repeated_operands_give_the_same_answers():
+    """ST_Relate keeps nothing between rows, so it is the reference."""
+    c.query(f"""create table large (id int, g geometry);
+        insert into large select 1, ST_Collect(ST_Difference({star(90, "40 + k % 2 * 4")}, {star(20, 25)}), {star(8, 6)});
+        insert into large select 2, ST_Boundary(g) from large;
+        insert into large select 3, ST_Collect(p.geom) from large, ST_DumpPoints(g) p where id = 1;
+        create table small as select g from generate_series(-48, 48, 6) x, generate_series(-2, 46, 6) y, ST_Point(x, y) p,
+            unnest(array[p, ST_Expand(p, 2), ST_Expand(p, 9), ST_MakeLine(p, ST_Point(x + 5, y + 2)),
+                         ST_Collect(p, ST_Point(x + 4, y))]) g""")
+    size = "ST_Dimension({}.g)"
+    left, right = size.format("l"), size.format("s")
+    meanings = {
+        "ST_Intersects(s.g, l.g)": "m !~ '^FF.FF'", "ST_Within(s.g, l.g)": "m ~ '^[^F].....FF'",
+        "ST_Covers(l.g, s.g)": "m !~ '^FF.FF' and m ~ 'FF.$'", "ST_ContainsProperly(l.g, s.g)": "m ~ '^[^F]..FF.FF'",
+        "ST_Touches(s.g, l.g)": "m ~ '^F' and m !~ '^FF.FF'", "ST_DWithin(s.g, l.g, 0)": "m !~ '^FF.FF'",
+        "ST_Overlaps(l.g, s.g)": f"{left} = {right} and m ~ ('^' || {left} || '.[^F]...[^F]')",
+        "ST_Crosses(s.g, l.g)": f"""m ~ case when {left} > {right} then '^[^F].....[^F]' when {left} < {right}
+            then '^[^F].[^F]' when {left} = 1 then '^0' else '^$' end"""}
+    c.query("create table pairs as select l.id, s.g, ST_Relate(l.g, s.g) m from large l, small s")
+    for call, meaning in meanings.items():
+        assert rows_of(f"""select bool_and({call} = ({meaning})), bool_or({call})
+            from pairs s join large l using (id)""") == [[b"t", b"t"]], call
+
+
+def similar_operands_are_told_apart():
+    """The polygons have one length and one box, and differ in a notch. Point i is in all of them but polygon i."""
+    c.query(f"""create table notched as select i, {star(720, "case k when 20 + 8 * i then 50000 else 100000 end")} g,
+            ST_Point(70000 * cos(radians(10 + 4 * i)), 70000 * sin(radians(10 + 4 * i))) p from generate_series(1, 5) i;
+        create function misses(a geometry, b geometry) returns bool language plpgsql as
+            'begin return not ST_Intersects(a, b); end'""")
+    for test in ("not ST_Intersects({}, {})", "not ST_Covers({}, ST_Expand({}, 1))", "not ST_DWithin({}, {}, 1)",
+                 "misses({}, {})"):
+        for area in "a.g", "ST_Translate(a.g, 0 * n, 0)", "(select g from notched where i = a.i)":
+            for order in "n, i", "i, n":
+                assert rows_of(f"""select bool_and((select array_agg(b.i) from notched b where {test.format(area, "b.p")})
+                    = array[a.i]), bool_and({test.format(area, "a.p")})
+                    from (select * from notched, generate_series(1, 6) n order by {order}) a""") == [[b"t", b"t"]], area
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query("create extension postgis")
     tap.run(operators_of_geometry, functions_of_geometry, geography_at_the_poles_and_the_antimeridian, built_in_shapes,
-            partitions_updates_and_frozen_rows, plans_follow_the_sizes, points_in_areas_are_exact)
+            partitions_updates_and_frozen_rows, plans_follow_the_sizes, points_in_areas_are_exact,
+            repeated_operands_give_the_same_answers, similar_operands_are_told_apart)

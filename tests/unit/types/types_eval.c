@@ -15,6 +15,7 @@
 #include "types/numeric/num_kernels.h"
 #include "types/srf.h"
 #include "types/datetime/timezone.h"
+#include "types/call_site.h"
 
 enum { ARGS_MAX = 16, LINE_BYTES = 1 << 20 };
 
@@ -98,7 +99,7 @@ static const Vector *convert(Eval *e, const Vector *v, const ValueType *from, co
 static Result run(Eval *e, const FnCall *call, const ValueType *types, char *const *texts, unsigned n, bool flat)
 {
     const Vector *args[ARGS_MAX];
-    void *site = NULL;
+    CallSite site = {0};
     for (unsigned i = 0; i < n; i++) {
         const Vector *v = make_vector(e, &types[i], texts[i], flat);
         args[i] = v != NULL ? convert(e, v, &types[i], fn_arg_type(call, i)) : NULL;
@@ -110,13 +111,13 @@ static Result run(Eval *e, const FnCall *call, const ValueType *types, char *con
     if (!vec_init(out, (PhysType)call->result.phys, 4, &e->arena)) {
         abort();
     }
-    e->fx.site = &site;
+    e->fx.site = &site.object;
     Status st = fn_invoke(&e->fx, call, args, NULL, 3, out);
     Result r = st != ST_OK ? error_result(e) : show(e, &call->result, out, 2);
     if (st == ST_OK) {
         vec_check(out, out->kind == VEC_CONSTANT ? 1 : 1);
     }
-    fn_site_free(call, &site);
+    fn_site_free(call, &site.object);
     return r;
 }
 

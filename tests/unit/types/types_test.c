@@ -1,4 +1,5 @@
 #include "types_test.h"
+#include "types/call_site.h"
 
 void types_test_open(TypesTest *t)
 {
@@ -86,7 +87,7 @@ const char *call_text(TypesTest *t, const FnRow *fn, const char *const *texts)
     Vector vectors[5];
     const Vector *args[4];
     FnCall call;
-    void *site = NULL;
+    CallSite site = {0};
     arena_reset(&t->arena);
     err_clear(&t->err);
     for (unsigned i = 0; i < fn->nargs; i++) {
@@ -106,11 +107,11 @@ const char *call_text(TypesTest *t, const FnRow *fn, const char *const *texts)
     }
     Vector *out = &vectors[4];
     assert_true(vec_init(out, (PhysType)call.result.phys, 1, &t->arena));
-    t->fx.site = &site;
+    t->fx.site = &site.object;
     t->polls = 0;
     Status st = fn_invoke(&t->fx, &call, args, NULL, 1, out);
     const char *r = st != ST_OK ? error_text(t) : vec_is_null(out, 0) ? "NULL" : value_text(t, &call.result, out->data);
-    fn_site_free(&call, &site);
+    fn_site_free(&call, &site.object);
     t->fx.site = NULL;
     for (unsigned i = 0; i < fn->nargs; i++) {
         vec_done(&vectors[i]);

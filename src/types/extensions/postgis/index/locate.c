@@ -9,20 +9,18 @@
 
 #include "base/minmax.h"
 
-enum { RUN_EDGES = 8, PREPARED_BYTES_MIN = 1024, PREPARED_AT_USE = 8 };
+enum { RUN_EDGES = 8, INDEXED_BYTES_MIN = 1024, INDEXED_AT_USE = 6 };
 enum { CELL_MIXED = PLACE_BOUNDARY, CELL_UNKNOWN = PLACE_INSIDE + 1 };
 
 void locator_init(Locator *l, Budget *budget)
 {
     *l = (Locator){.runs.budget = budget, .tree.boxes.budget = budget};
-    strbuf_init(&l->prepared, budget);
 }
 
 void locator_done(Locator *l)
 {
     VEC_DONE(&l->runs);
     VEC_DONE(&l->tree.boxes);
-    strbuf_done(&l->prepared);
 }
 
 /* ---- the side of an edge (Shewchuk: Adaptive Precision Floating-Point Arithmetic, 1997) ---- */
@@ -66,7 +64,7 @@ static double side_of(const Ordinate *a, const Ordinate *b, double x, double y)
 /* Adds a run of edges to the point's winding number. Returns true if the point is on one of the edges. */
 static bool wind(const Locator *l, const EdgeRun *run, double x, double y, int *io_winding)
 {
-    const Ordinate *a = (const Ordinate *)(l->area.p + run->at);
+    const Ordinate *a = (const Ordinate *)(l->value.p + run->at);
     for (uint32_t i = 0; i < run->n_edges; i++, a += l->stride) {
         const Ordinate *b = a + l->stride;
         if (LIKELY((a[1] - y) * (b[1] - y) > 0) || (a[0] < x && b[0] < x) || (a[1] < y && b[1] < y) ||
@@ -90,7 +88,7 @@ typedef struct Ray {
 
 static const EdgeRun *next_run(const Locator *l, Ray *ray)
 {
-    if (l->prepared.len > 0) {
+    if (l->is_indexed) {
         return packed_search_next(&ray->search, &ray->next) ? &l->runs.v[ray->next] : NULL;
     }
     return ray->next < l->runs.n ? &l->runs.v[ray->next++] : NULL;
@@ -105,7 +103,7 @@ static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edge
     Ray ray = {.next = 0};
     bool is_inside = false;
     uint32_t shell = 0;
-    if (l->prepared.len > 0) {
+    if (l->is_indexed) {
         packed_search_begin(&ray.search, &l->tree, (PackedBox){{(float)x, (float)y}, {INFINITY, (float)y}});
     }
     for (const EdgeRun *run = next_run(l, &ray); run != NULL && (!is_inside || run->shell == shell);) {
@@ -125,7 +123,7 @@ static PointPlace place_of(const Locator *l, double x, double y, size_t *io_edge
     return is_inside ? PLACE_INSIDE : PLACE_OUTSIDE;
 }
 
-/* Returns where the point lies in a prepared area. The answer for a grid cell that no edge meets is cached. */
+/* Returns where the point lies in an indexed area. The answer for a grid cell that no edge meets is cached. */
 static PointPlace place_by_grid(Locator *l, double x, double y, size_t *io_edges)
 {
     const PackedBox point = {{(float)x, (float)y}, {(float)x, (float)y}};
@@ -149,50 +147,81 @@ static PointPlace place_by_grid(Locator *l, double x, double y, size_t *io_edges
     return l->cells[at] == CELL_MIXED ? place_of(l, x, y, io_edges) : (PointPlace)l->cells[at];
 }
 
-/* ---- an area ---- */
-
-static Status add_ring(RowCall *r, Locator *l, const Geom *ring, EdgeRun run, uint32_t edges_max)
+Status locator_place(RowCall *r, Locator *l, double x, double y, PointPlace *out)
 {
-    if (ring->n > 0) {
-        const Ordinate *first = ring->ordinates, *last = first + (size_t)(ring->n - 1) * l->stride;
-        l->has_open_ring |= first[0] != last[0] || first[1] != last[1];
+    ASSERT_SLOW(stored_kind(l->value) == GEOM_POLYGON || stored_kind(l->value) == GEOM_MULTIPOLYGON);
+    size_t edges = 0;
+    *out = l->is_indexed ? place_by_grid(l, x, y, &edges) : place_of(l, x, y, &edges);
+    return ctx_work(r->cx, edges);
+}
+
+bool locator_may_meet(const Locator *l, const FloatBox *box)
+{
+    ASSERT_SLOW(l->is_indexed);
+    PackedSearch search;
+    size_t run = 0;
+    packed_search_begin(&search, &l->tree, (PackedBox){{box->low[0], box->low[1]}, {box->high[0], box->high[1]}});
+    return packed_search_next(&search, &run);
+}
+
+/* ---- reading a value ---- */
+
+static Status add_path(RowCall *r, Locator *l, Str value, const Geom *path, EdgeRun run, uint32_t edges_max)
+{
+    if (path->n == 0) {
+        return ST_OK;
     }
-    for (uint32_t i = 0; i + 1 < ring->n; i += run.n_edges) {
-        run.at = (uint32_t)((const char *)(ring->ordinates + (size_t)i * l->stride) - l->area.p);
-        run.n_edges = MIN(ring->n - 1 - i, edges_max);
+    const Ordinate *first = path->ordinates, *last = first + (size_t)(path->n - 1) * l->stride;
+    uint32_t i = 0;
+    l->has_open_ring |= first[0] != last[0] || first[1] != last[1];
+    do {
+        run.at = (uint32_t)((const char *)(first + (size_t)i * l->stride) - value.p);
+        run.n_edges = MIN(path->n - 1 - i, edges_max);
         if (!VEC_PUSH(&l->runs, run)) {
             return ctx_nomem(r->cx, l->runs.n * sizeof run);
         }
-    }
+        i += run.n_edges;
+    } while (i + 1 < path->n);
     return ST_OK;
 }
 
-static Status read_runs(RowCall *r, Locator *l, uint32_t edges_max)
+static Status read_runs(RowCall *r, Locator *l, Str value, uint32_t edges_max)
 {
     Geom g;
-    strbuf_reset(&l->prepared);
-    TRY(geom_read(r, l->area, &g));
-    ASSERT(g.kind == GEOM_POLYGON || g.kind == GEOM_MULTIPOLYGON);
-    l->stride = geom_stride(g.dims);
+    l->value = (Str){0};
+    l->is_indexed = l->has_open_ring = false;
     l->runs.n = 0;
-    l->has_open_ring = false;
-    for (uint32_t i = 0, shell = 0; i < (g.kind == GEOM_POLYGON ? 1 : g.n); i++) {
-        const Geom *polygon = g.kind == GEOM_POLYGON ? &g : &g.parts[i];
-        for (uint32_t k = 0; k < polygon->n; k++) {
-            TRY(add_ring(r, l, &polygon->parts[k], (EdgeRun){.ring = shell + k, .shell = shell}, edges_max));
+    TRY(geom_read(r, value, &g));
+    ASSERT(g.kind != GEOM_COLLECTION);
+    l->stride = geom_stride(g.dims);
+    for (uint32_t i = 0, shell = 0; i < (g.kind <= GEOM_POLYGON ? 1 : g.n); i++) {
+        const Geom *part = g.kind <= GEOM_POLYGON ? &g : &g.parts[i];
+        const Geom *paths = geom_has_parts(part) ? part->parts : part;
+        const uint32_t n_paths = geom_has_parts(part) ? part->n : 1;
+        for (uint32_t k = 0; k < n_paths; k++) {
+            TRY(add_path(r, l, value, &paths[k], (EdgeRun){.ring = shell + k, .shell = shell}, edges_max));
         }
-        shell += polygon->n;
+        shell += n_paths;
     }
+    l->value = value;
     return ST_OK;
 }
 
-static Status prepare(RowCall *r, Locator *l)
+Status locator_read(RowCall *r, Locator *l, Str value)
 {
-    TRY(read_runs(r, l, RUN_EDGES));
+    ASSERT_SLOW(!stored_is_empty(value));
+    l->n_uses = 0;
+    return read_runs(r, l, value, UINT32_MAX);
+}
+
+static Status build_index(RowCall *r, Locator *l)
+{
+    TRY(read_runs(r, l, l->value, RUN_EDGES));
     memset(l->cells, l->has_open_ring ? CELL_MIXED : CELL_UNKNOWN, sizeof l->cells);
+    l->box = stored_box(l->value);
     l->tree.boxes.n = 0;
     for (size_t i = 0; i < l->runs.n; i++) {
-        const Ordinate *p = (const Ordinate *)(l->area.p + l->runs.v[i].at);
+        const Ordinate *p = (const Ordinate *)(l->value.p + l->runs.v[i].at);
         PackedBox box = PACKED_NOWHERE;
         for (uint32_t k = 0; k <= l->runs.v[i].n_edges; k++, p += l->stride) {
             packed_widen(&box, &(PackedBox){{(float)p[0], (float)p[1]}, {(float)p[0], (float)p[1]}});
@@ -202,36 +231,14 @@ static Status prepare(RowCall *r, Locator *l)
         }
         TRY(ctx_round(r->cx, i));
     }
-    if (packed_tree_build(&l->tree)) {
-        strbuf_append(&l->prepared, l->area.p, l->area.len);
-    }
-    return l->prepared.len > 0 ? ST_OK : ctx_nomem(r->cx, l->area.len);
+    l->is_indexed = packed_tree_build(&l->tree);
+    return l->is_indexed ? ST_OK : ctx_nomem(r->cx, l->runs.n * sizeof(PackedBox));
 }
 
-static Status take_area(RowCall *r, Locator *l, Str area)
+Status locator_use(RowCall *r, Locator *l)
 {
-    const FloatBox box = stored_box(area);
-    l->area = area;
-    if (l->prepared.len > 0 && str_eq(strbuf_str(&l->prepared), area)) {
-        return ctx_work(r->cx, area.len);
+    if (l->is_indexed || l->value.len < INDEXED_BYTES_MIN || ++l->n_uses < INDEXED_AT_USE) {
+        return ST_OK;
     }
-    if (l->prepared.len > 0 || box.low[0] != l->box.low[0] || box.high[1] != l->box.high[1]) {
-        l->n_uses = 0;
-    }
-    l->box = box;
-    return read_runs(r, l, UINT32_MAX);
-}
-
-Status locator_place(RowCall *r, Locator *l, Str area, double x, double y, PointPlace *out)
-{
-    ASSERT_SLOW(!stored_is_empty(area));
-    size_t edges = 0;
-    if (area.p != l->area.p) {
-        TRY(take_area(r, l, area));
-    }
-    if (area.len >= PREPARED_BYTES_MIN && l->prepared.len == 0 && ++l->n_uses >= PREPARED_AT_USE) {
-        TRY(prepare(r, l));
-    }
-    *out = l->prepared.len > 0 ? place_by_grid(l, x, y, &edges) : place_of(l, x, y, &edges);
-    return ctx_work(r->cx, edges);
+    return build_index(r, l);
 }

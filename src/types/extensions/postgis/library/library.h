@@ -25,15 +25,15 @@ typedef enum GeomRelation {
     GEOM_EQUALS
 } GeomRelation;
 
-/* The prepared form of an argument that repeats. It belongs to one call site, and begins as NULL. */
+/* GEOS's forms of one geometry that repeats. It belongs to one call site, and begins as NULL. */
 typedef struct GeosCache GeosCache;
 
-/* Frees the prepared geometries of a call site. `cache` may be NULL. */
+/* Frees the forms. `cache` may be NULL. */
 void geos_cache_free(GeosCache *cache);
 
 /*
  * Tests with GEOS whether `a` has this relation to `b`. Both are stored values with one SRID, and neither may be empty.
- * *io_cache keeps a prepared geometry between calls; io_cache may be NULL.
+ * *io_cache keeps the forms of `a`, so it must always come with the same value; io_cache is NULL if `a` does not repeat.
  */
 STATUS geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out);
 

@@ -5,48 +5,13 @@
 
 #include "base/minmax.h"
 
-/* The last value of one argument. */
-typedef struct Operand {
-    StrBuf stored;
-    GEOSGeometry *geometry;
-    const GEOSPreparedGeometry *prepared;
-    bool repeats;
-} Operand;
-
 struct GeosCache {
     const SpatialPlugin *plugin;
     Budget *budget;
-    int64_t held_bytes; /* by GEOS for the operands; they stay charged between calls */
-    Operand operands[2];
+    int64_t held_bytes; /* by GEOS for the two forms; they stay charged between calls */
+    GEOSGeometry *geometry;
+    const GEOSPreparedGeometry *prepared;
 };
-
-static void operand_clear(Geos *g, Operand *o)
-{
-    if (o->prepared != NULL) {
-        GEOS(g, PreparedGeom_destroy, o->prepared);
-    }
-    if (o->geometry != NULL) {
-        GEOS(g, Geom_destroy, o->geometry);
-    }
-    strbuf_reset(&o->stored);
-    *o = (Operand){.stored = o->stored};
-}
-
-static Status operand_set(Geos *g, Operand *o, Str value)
-{
-    Geom geom;
-    o->repeats = str_eq(strbuf_str(&o->stored), value);
-    if (o->repeats) {
-        return ctx_work(g->r->cx, value.len);
-    }
-    operand_clear(g, o);
-    strbuf_append(&o->stored, value.p, value.len);
-    if (o->stored.failed) {
-        return ctx_nomem(g->r->cx, value.len);
-    }
-    TRY(geom_read(g->r, value, &geom));
-    return geos_make(g, &geom, &o->geometry);
-}
 
 static Status cache_new(Ctx *cx, GeosCache **out)
 {
@@ -57,9 +22,6 @@ static Status cache_new(Ctx *cx, GeosCache **out)
         return ctx_nomem(cx, sizeof *cache);
     }
     *cache = (GeosCache){.plugin = plugin, .budget = cx->budget};
-    for (size_t i = 0; i < ARRAY_LEN(cache->operands); i++) {
-        strbuf_init(&cache->operands[i].stored, cx->budget);
-    }
     *out = cache;
     return ST_OK;
 }
@@ -70,9 +32,11 @@ void geos_cache_free(GeosCache *cache)
         return;
     }
     Geos g = {.plugin = cache->plugin, .context = cache->plugin->geos_enter(NULL)};
-    for (size_t i = 0; i < ARRAY_LEN(cache->operands); i++) {
-        operand_clear(&g, &cache->operands[i]);
-        strbuf_done(&cache->operands[i].stored);
+    if (cache->prepared != NULL) {
+        GEOS(&g, PreparedGeom_destroy, cache->prepared);
+    }
+    if (cache->geometry != NULL) {
+        GEOS(&g, Geom_destroy, cache->geometry);
     }
     budget_release(cache->budget, (size_t)cache->held_bytes);
     mem_free(cache->budget, cache, sizeof *cache);
@@ -84,17 +48,45 @@ void geos_cache_free(GeosCache *cache)
 enum { PREPARED_PAIRS_MAX = 100 * 1000 * 1000 };
 
 typedef struct Question {
-    GeosCache *cache;
+    GeosCache *cache; /* of `a` */
+    bool repeats;
     GeomRelation relation;
     Str a, b;
     bool answer;
 } Question;
 
+static Status ask_prepared(Geos *g, GeosCache *a, __typeof__(GEOSPreparedIntersects_r) *test, const GEOSGeometry *b,
+                           bool *out)
+{
+    g->is_prepared = true;
+    if (a->prepared == NULL) {
+        a->prepared = GEOS(g, Prepare, a->geometry);
+    }
+    const Status st = a->prepared != NULL ? geos_answer(g, test(g->context, a->prepared, b), out) : geos_failure(g);
+    g->is_prepared = false;
+    return st;
+}
+
+/*
+ * Sets *out if `b` lies apart from `a` or in the interior of an area `a`. They then neither touch, cross nor overlap,
+ * which GEOS would find out only by a pass over all of `a`.
+ */
+static Status avoids_boundary(Geos *g, const Question *q, const GEOSGeometry *b, bool *out)
+{
+    bool meets = false;
+    TRY(ask_prepared(g, q->cache, g->plugin->PreparedIntersects, b, &meets));
+    *out = !meets;
+    if (meets && (stored_kind(q->a) == GEOM_POLYGON || stored_kind(q->a) == GEOM_MULTIPOLYGON)) {
+        TRY(ask_prepared(g, q->cache, g->plugin->PreparedContainsProperly, b, out));
+    }
+    return ST_OK;
+}
+
 /*
  * Has GEOS test the relation of `a` to `b`, and sets q->answer. It uses the prepared form of `a` if that repeats and
  * the inputs are small enough, or if the test has no other form.
  */
-static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
+static Status ask(Geos *g, Question *q, const GEOSGeometry *b)
 {
     const SpatialPlugin *p = g->plugin;
     const struct {
@@ -110,20 +102,19 @@ static Status ask(Geos *g, Question *q, Operand *a, const Operand *b)
                  [GEOM_EQUALS] = {p->Equals, NULL}},
       test = tests[q->relation];
     const bool is_large = q->a.len * q->b.len / sizeof(double[2]) / sizeof(double[2]) > PREPARED_PAIRS_MAX;
+    const bool prepares = q->repeats && !is_large;
     if (is_large && q->relation == GEOM_CONTAINS_PROPERLY) {
-        return geos_answer(g, GEOS(g, RelatePattern, a->geometry, b->geometry, "T**FF*FF*"), &q->answer);
+        return geos_answer(g, GEOS(g, RelatePattern, q->cache->geometry, b, "T**FF*FF*"), &q->answer);
     }
-    if (test.plain != NULL && (test.prepared == NULL || is_large || !a->repeats)) {
-        return geos_answer(g, test.plain(g->context, a->geometry, b->geometry), &q->answer);
+    if (test.plain == NULL || (test.prepared != NULL && prepares)) {
+        return ask_prepared(g, q->cache, test.prepared, b, &q->answer);
     }
-    g->is_prepared = true;
-    if (a->prepared == NULL) {
-        a->prepared = GEOS(g, Prepare, a->geometry);
+    bool is_false = false;
+    if (prepares && q->relation != GEOM_EQUALS && stored_kind(q->a) != GEOM_COLLECTION &&
+        stored_kind(q->b) != GEOM_COLLECTION) {
+        TRY(avoids_boundary(g, q, b, &is_false));
     }
-    if (a->prepared == NULL) {
-        return geos_failure(g);
-    }
-    return geos_answer(g, test.prepared(g->context, a->prepared, b->geometry), &q->answer);
+    return is_false ? ST_OK : geos_answer(g, test.plain(g->context, q->cache->geometry, b), &q->answer);
 }
 
 static Status hold_bytes(Ctx *cx, GeosCache *cache, int64_t more)
@@ -141,21 +132,23 @@ static Status hold_bytes(Ctx *cx, GeosCache *cache, int64_t more)
 static Status answer_question(Geos *g, void *question)
 {
     Question *q = question;
-    Operand *a = &q->cache->operands[0], *b = a + 1;
-    TRY(operand_set(g, a, q->a));
-    TRY(operand_set(g, b, q->b));
-    if (q->relation == GEOM_INTERSECTS && b->repeats && (!a->repeats || q->b.len > q->a.len)) {
-        TRY(ask(g, q, b, a));
-    } else {
-        TRY(ask(g, q, a, b));
+    GEOSGeometry *b = NULL;
+    Geom geom;
+    if (q->cache->geometry == NULL) {
+        TRY(geom_read(g->r, q->a, &geom));
+        TRY(geos_make(g, &geom, &q->cache->geometry));
     }
-    return hold_bytes(g->r->cx, q->cache, g->meter.used_bytes);
+    TRY(geom_read(g->r, q->b, &geom));
+    TRY(geos_make(g, &geom, &b));
+    const Status st = ask(g, q, b);
+    GEOS(g, Geom_destroy, b); /* The meter then has only what stays with `a`. */
+    return st == ST_OK && q->repeats ? hold_bytes(g->r->cx, q->cache, g->meter.used_bytes) : st;
 }
 
 Status geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out)
 {
     ASSERT(!stored_is_empty(a) && !stored_is_empty(b) && stored_srid(a) == stored_srid(b));
-    Question q = {io_cache != NULL ? *io_cache : NULL, relation, a, b, false};
+    Question q = {io_cache != NULL ? *io_cache : NULL, io_cache != NULL, relation, a, b, false};
     if (q.cache == NULL) {
         TRY(cache_new(r->cx, &q.cache));
     }

@@ -4,8 +4,9 @@
 #include "types/extensions/postgis/measures/edges.h"
 
 #include "base/minmax.h"
+#include "types/extensions/postgis/operands.h"
 
-enum { LEAF_EDGES = 8, SPATIAL_DEPTH_MAX = 48, EDGE_STEPS = 16, KEPT_CHUNK_BYTES = 8192 };
+enum { LEAF_EDGES = 8, SPATIAL_DEPTH_MAX = 48, EDGE_STEPS = 16 };
 
 /* Where rays on the sphere end. No round longitude or latitude passes through it. */
 static const Vec3 RAY_END = {{0.0312407186533011, 0.0171130972410523, 0.9993653783280886}};
@@ -182,70 +183,46 @@ Status edges_split(EdgeTree *t, EdgeNode *node)
 
 /* ---- arguments that repeat ---- */
 
-typedef struct KeptTree {
-    Arena arena;
-    Str value; /* empty: there is no tree */
-    EdgeTree tree;
-} KeptTree;
-
-typedef struct TreeSite {
+/* The prepared forms of a repeated operand, by Space. A tree without `arena` has not been built. */
+typedef struct KeptTrees {
     SiteObject object;
-    Budget *budget;
-    KeptTree args[2];
-} TreeSite;
+    EdgeTree in[ON_SPHERE + 1];
+} KeptTrees;
 
-static void site_free(void *self)
+static Status kept_tree(RowCall *r, Operand *o, Space space, EdgeTree **out)
 {
-    TreeSite *site = self;
-    arena_done(&site->args[0].arena);
-    arena_done(&site->args[1].arena);
-    mem_free(site->budget, site, sizeof *site);
-}
-
-static Status site_make(Ctx *cx, void **out)
-{
-    TreeSite *site = mem_alloc(cx->budget, sizeof *site);
-    if (site == NULL) {
-        return ctx_nomem(cx, sizeof *site);
+    if (o->prepared == NULL) {
+        KeptTrees *made = ARENA_NEW(&o->arena, KeptTrees);
+        if (made == NULL) {
+            return ctx_nomem(r->cx, sizeof *made);
+        }
+        *made = (KeptTrees){0};
+        o->prepared = &made->object;
     }
-    *site = (TreeSite){.object.free = site_free, .budget = cx->budget};
-    arena_init(&site->args[0].arena, cx->budget, KEPT_CHUNK_BYTES);
-    arena_init(&site->args[1].arena, cx->budget, KEPT_CHUNK_BYTES);
-    *out = site;
-    return ST_OK;
-}
-
-static Status keep_tree(RowCall *r, Str value, Space space, KeptTree *io)
-{
-    if (io->tree.space == space && str_eq(io->value, value)) {
-        io->tree.cx = r->cx;
-        return ctx_work(r->cx, value.len);
+    EdgeTree *tree = *out = &((KeptTrees *)o->prepared)->in[space];
+    tree->cx = r->cx;
+    if (tree->arena != NULL) {
+        return ST_OK;
     }
     Geom g;
-    io->value.len = 0;
-    arena_reset(&io->arena);
-    TRY(geom_read(r, value, &g));
-    TRY(edges_build(&(RowCall){.cx = r->cx, .arena = &io->arena}, &g, space, &io->tree));
-    const char *copy = arena_copy(&io->arena, value.p, value.len);
-    if (copy == NULL) {
-        return ctx_nomem(r->cx, value.len);
+    TRY(geom_read(r, o->value, &g));
+    const ArenaMark mark = arena_mark(&o->arena);
+    const Status st = edges_build(&(RowCall){.cx = r->cx, .arena = &o->arena}, &g, space, tree);
+    if (st != ST_OK) {
+        tree->arena = NULL;
+        arena_rewind(&o->arena, mark);
     }
-    io->value = (Str){copy, value.len};
-    return ST_OK;
+    return st;
 }
 
 Status edges_of_args(RowCall *r, Space space, EdgeTree *out[2])
 {
-    void **site = r->fx->site;
-    if (site != NULL && *site == NULL) {
-        TRY(site_make(r->cx, site));
-    }
     for (unsigned i = 0; i < 2; i++) {
+        Operand *o = NULL;
         Geom g;
-        if (site != NULL) {
-            KeptTree *kept = &((TreeSite *)*site)->args[i];
-            TRY(keep_tree(r, row_str(r, i), space, kept));
-            out[i] = &kept->tree;
+        TRY(operand_find(r->fx, i, r->args[i], &o));
+        if (o != NULL) {
+            TRY(kept_tree(r, o, space, &out[i]));
             continue;
         }
         out[i] = row_alloc(r, 1, sizeof(EdgeTree));

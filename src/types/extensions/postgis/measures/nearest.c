@@ -6,7 +6,8 @@
  */
 #include "types/extensions/postgis/measures/edges.h"
 
-enum { DIRECT_PAIRS_MAX = 64 }; /* of edges, which are compared without a further split */
+enum { DIRECT_PAIRS_MAX = 64 };  /* of edges, which are compared without a further split */
+enum { DIRECT_STARTS_MAX = 16 }; /* of parts and rings, which are all tried without a search */
 
 typedef struct Search {
     EdgeTree *const *trees;
@@ -137,8 +138,33 @@ static Status compare_nodes(Search *s, EdgeNode *a, EdgeNode *b)
     return ST_OK;
 }
 
-static Status find_inside(EdgeTree *outer, const EdgeTree *inner, Nearest *io)
+static Status end_search(void *reach, const Edge *edge)
 {
+    (void)edge;
+    *(double *)reach = -1;
+    return ST_OK;
+}
+
+/* Sets *out to false if no edge of `inner` comes near the polygons of `outer`, so that none begins in them. */
+static Status may_begin_inside(const EdgeTree *outer, EdgeTree *inner, bool *out)
+{
+    const Bounds bounds = outer->root.bounds;
+    /* On the sphere, the inside of a polygon bulges out of the bounds of its rings by less than this. */
+    double reach = outer->space == ON_SPHERE ? pow(v3_distance(bounds.low, bounds.high), 2) : 0;
+    TRY(edges_search(inner, &(EdgeSearch){bounds, &reach, end_search, &reach}));
+    *out = reach < 0;
+    return ST_OK;
+}
+
+static Status find_inside(EdgeTree *outer, EdgeTree *inner, Nearest *io)
+{
+    if (outer->n_faces > 0 && inner->n_starts > DIRECT_STARTS_MAX && io->distance > 0) {
+        bool is_possible = false;
+        TRY(may_begin_inside(outer, inner, &is_possible));
+        if (!is_possible) {
+            return ST_OK;
+        }
+    }
     for (uint32_t i = 0; outer->n_faces > 0 && i < inner->n_starts && io->distance > 0; i++) {
         const Vec3 place = inner->vertices[inner->starts[i]];
         bool is_inside = false;
