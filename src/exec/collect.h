@@ -305,9 +305,6 @@ STATUS key_set_settle(KeySet *s);
 /* Rows whose keys are not in the set, in the order of the selection; out_sel may be `sel`. */
 STATUS key_set_missing(KeySet *s, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
                        uint32_t *out_n);
-/* The same, and adds them. Of rows with equal keys only the first one was missing. */
-STATUS key_set_add(KeySet *s, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
-                   uint32_t *out_n);
 
 /* ---- spread.c ---- */
 

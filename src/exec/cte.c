@@ -22,6 +22,7 @@
 #include "base/try.h"
 #include "exec/cte_rows.h"
 #include "exec/resting.h"
+#include "exec/seen_rows.h"
 #include "os/thread.h"
 #include "plan/walk.h"
 
@@ -530,8 +531,7 @@ typedef struct Recursive {
     ExecCte *cte;
     Chunk out;
     /* UNION: */
-    KeySet seen;
-    const Vector **columns;
+    SeenRows seen;
     uint16_t *sel;
 } Recursive;
 
@@ -544,12 +544,11 @@ static Status recursive_open(Op *op)
     if (!p->u.cte.distinct) {
         return ST_OK;
     }
-    s->columns = ARENA_ARRAY(&e->arena, const Vector *, p->n_columns);
     s->sel = SCRATCH(&e->arena, uint16_t, n);
-    if (s->columns == NULL || s->sel == NULL) {
+    if (s->sel == NULL) {
         return ctx_nomem(e->cx, n * sizeof *s->sel);
     }
-    return key_set_open(&s->seen, op, p->types, p->n_columns, e->env->work_mem_bytes);
+    return seen_rows_open(&s->seen, op, p->types, p->n_columns, e->env->work_mem_bytes);
 }
 
 static Status recursive_start(Op *op, Recursive *s)
@@ -567,14 +566,10 @@ static Status recursive_start(Op *op, Recursive *s)
 }
 
 /* Leaves the rows that have not been seen before. */
-static Status only_new(Op *op, Recursive *s)
+static Status only_new(Recursive *s)
 {
-    const Physical *p = op->node;
     Chunk *c = &s->out;
-    for (uint32_t i = 0; i < p->n_columns; i++) {
-        s->columns[i] = &c->columns[i];
-    }
-    Status st = key_set_add(&s->seen, s->columns, c->sel, chunk_rows(c), s->sel, &c->sel_count);
+    Status st = seen_rows_add(&s->seen, c, s->sel, &c->sel_count);
     c->sel = s->sel;
     return st;
 }
@@ -621,7 +616,7 @@ static Status recursive_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     s->out = *in;
     s->out.ncolumns = op->node->n_columns;
     op->out = &s->out;
-    st = op->node->u.cte.distinct ? only_new(op, s) : ST_OK;
+    st = op->node->u.cte.distinct ? only_new(s) : ST_OK;
     if (st == ST_OK) {
         st = rows_add(s->cte->next, &s->out);
     }
@@ -633,7 +628,7 @@ static Status recursive_restart(Op *op)
 {
     Recursive *s = op->state;
     op->wants = 0;
-    key_set_clear(&s->seen);
+    seen_rows_clear(&s->seen);
     if (s->cte != NULL) {
         rows_clear(s->cte->work);
         rows_clear(s->cte->next);
@@ -644,7 +639,7 @@ static Status recursive_restart(Op *op)
 static void recursive_end(Op *op)
 {
     Recursive *s = op->state;
-    key_set_end(&s->seen);
+    seen_rows_end(&s->seen);
 }
 
 const OpClass op_recursive = {

@@ -362,20 +362,3 @@ Status key_set_put(KeySet *s, const Vector *const *keys, const uint16_t *sel, ui
     hash_keys(&s->table.tuples, s->n_keys, keys, sel, n, s->hashes);
     return groups_find(&s->table, keys, s->hashes, sel, n, s->groups);
 }
-
-Status key_set_add(KeySet *s, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
-                   uint32_t *out_n)
-{
-    Status st = make_room(s);
-    if (st != ST_OK) {
-        return st;
-    }
-    hash_keys(&s->table.tuples, s->n_keys, keys, sel, n, s->hashes);
-    if (s->n_runs > 0) {
-        st = find_missing(s, keys, sel, n, out_sel, &n);
-        sel = out_sel;
-    }
-    st = st != ST_OK ? st : groups_find(&s->table, keys, s->hashes, sel, n, s->groups);
-    *out_n = st == ST_OK ? groups_fresh(&s->table, sel, n, out_sel) : 0;
-    return st;
-}

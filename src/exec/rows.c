@@ -353,6 +353,7 @@ static STATUS add_to_last(RowStore *r, const Vector *const *columns, const Vecto
                           uint32_t n)
 {
     RowPage *p = &r->pages[r->n_pages - 1];
+    const uint64_t bytes_before = r->bytes;
     for (uint32_t i = 0; i < r->n_columns; i++) {
         if (!add_values(r, p, i, columns != NULL ? columns[i] : &chunk[i], sel, n)) {
             return ctx_nomem(r->op->exec->cx, STRINGS_CHUNK_BYTES);
@@ -362,6 +363,10 @@ static STATUS add_to_last(RowStore *r, const Vector *const *columns, const Vecto
         p->first = *(const int64_t *)page_values(r, p->data, p->capacity, 0);
     }
     p->rows += n;
+    p->string_bytes += r->bytes - bytes_before;
+    if (p->string_bytes / 4 > r->page_string_bytes) { /* Its first rows were much shorter than the later ones. */
+        p->rows_max = p->rows;
+    }
     r->count += n;
     r->bytes += (uint64_t)n * r->at[r->n_columns];
     return ST_OK;
