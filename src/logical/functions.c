@@ -11,6 +11,7 @@
 #include "session/audit/audit.h"
 #include "session/feed/feeds.h"
 #include "logical/decoder.h"
+#include "logical/message_spool.h"
 #include "types/array/array.h"
 
 Status logical_caller(FnCtx *fx, Session **out_session)
@@ -94,7 +95,7 @@ static Status advance_slot(FnCtx *fx, SrfState *state, const void *const *values
 
 typedef struct Reading {
     FnCtx *fx;
-    SrfState *state;
+    MessageSpool *spool;
     bool as_bytes, consumes;
     int64_t rows, rows_wanted; /* it stops at the first commit after so many; 0 = all */
 } Reading;
@@ -102,15 +103,16 @@ typedef struct Reading {
 static Status add_message(void *arg, const DecodedMessage *m)
 {
     Reading *r = arg;
-    const uint32_t xid = (uint32_t)m->commit->xid.v;
-    const StrView data = strview_make(m->data.p, (uint32_t)m->data.len);
+    if (m->data.len > VALUE_BYTES_MAX) {
+        return err_set(r->fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "too much output for sql interface");
+    }
     if (!r->as_bytes && (!utf8_valid(m->data.p, m->data.len, NULL) || memchr(m->data.p, '\0', m->data.len) != NULL)) {
         (void)err_set(r->fx->cx->err, ST_CHARACTER_NOT_IN_REPERTOIRE, "a logical message is not valid text");
         err_hint(r->fx->cx->err, "Read it with pg_logical_slot_get_binary_changes.");
         return ST_CHARACTER_NOT_IN_REPERTOIRE;
     }
     r->rows++;
-    return srf_add(r->fx, r->state, (const void *[]){&m->lsn.v, &xid, &data});
+    return message_spool_add(r->fx->cx, r->spool, &(SpooledMessage){m->lsn, (uint32_t)m->commit->xid.v, m->data});
 }
 
 static Status read_options(Ctx *cx, const StrView *array, DecoderRequest *out)
@@ -172,7 +174,8 @@ static Status decode(Session *s, Slot *slot, const DecoderRequest *request, Read
     return st;
 }
 
-static Status read_changes(Reading *r, const void *const *values)
+/* Decodes all that is asked for into r->spool, which the caller frees. So the slot advances even under a LIMIT. */
+static Status spool_changes(Reading *r, const void *const *values)
 {
     DecoderRequest request = {.emit = add_message, .arg = r};
     Session *s = NULL;
@@ -189,30 +192,72 @@ static Status read_changes(Reading *r, const void *const *values)
         request.until = lsn_min(request.until, lsn_at(values[1]));
     }
     r->rows_wanted = values[2] != NULL ? *(const int32_t *)values[2] : 0;
+    TRY(message_spool_new(s, &r->spool));
     TRY(slot_acquire(s, strview_str(values[0]), &slot));
     const Status st = decode(s, slot, &request, r);
     slot_release(slot);
     return st;
 }
 
+/* The state of the four functions, and the row that they have given last. */
+typedef struct ChangeRows {
+    MessageSpool *spool;
+    SpooledMessage message;
+    StrView data;
+    const void *values[3];
+} ChangeRows;
+
+static Status read_changes(Reading *r, SrfState *state, const void *const *values)
+{
+    ChangeRows *rows = *srf_own(state) = ARENA_NEW(srf_arena(state), ChangeRows);
+    if (rows == NULL) {
+        return ctx_nomem(r->fx->cx, sizeof *rows);
+    }
+    const Status st = spool_changes(r, values);
+    if (st != ST_OK) {
+        message_spool_free(r->spool);
+        return st;
+    }
+    *rows = (ChangeRows){.spool = r->spool, .values = {&rows->message.lsn.v, &rows->message.xid, &rows->data}};
+    return ST_OK;
+}
+
+static Status next_change(FnCtx *fx, SrfState *state, const void *const **out_values)
+{
+    ChangeRows *rows = *srf_own(state);
+    TRY(message_spool_next(fx->cx, rows->spool, &rows->message));
+    rows->data = strview_make(rows->message.data.p, (uint32_t)rows->message.data.len);
+    *out_values = rows->values;
+    return ST_OK;
+}
+
+static void end_changes(SrfState *state)
+{
+    const ChangeRows *rows = *srf_own(state);
+    if (rows != NULL) {
+        message_spool_free(rows->spool);
+        *srf_own(state) = NULL;
+    }
+}
+
 static Status get_changes(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    return read_changes(&(Reading){.fx = fx, .state = state, .consumes = true}, values);
+    return read_changes(&(Reading){.fx = fx, .consumes = true}, state, values);
 }
 
 static Status get_binary_changes(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    return read_changes(&(Reading){.fx = fx, .state = state, .consumes = true, .as_bytes = true}, values);
+    return read_changes(&(Reading){.fx = fx, .consumes = true, .as_bytes = true}, state, values);
 }
 
 static Status peek_changes(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    return read_changes(&(Reading){.fx = fx, .state = state}, values);
+    return read_changes(&(Reading){.fx = fx}, state, values);
 }
 
 static Status peek_binary_changes(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    return read_changes(&(Reading){.fx = fx, .state = state, .as_bytes = true}, values);
+    return read_changes(&(Reading){.fx = fx, .as_bytes = true}, state, values);
 }
 
 /* ---- functions of one value ---- */
@@ -337,12 +382,13 @@ Status logical_register(Registry *registry, Error *err)
     static const SrfDef srfs[] = {
         {.fn = 3099, .rows = logical_sender_rows, .flags = FN_READS_SESSION}, /* pg_stat_get_wal_senders */
         {.fn = 3781, .rows = logical_slot_rows, .flags = FN_READS_SESSION},   /* pg_get_replication_slots */
-        {.fn = 3782, .rows = get_changes},                                    /* pg_logical_slot_get_changes */
-        {.fn = 3783, .rows = get_binary_changes},                             /* pg_logical_slot_get_binary_changes */
-        {.fn = 3784, .rows = peek_changes},                                   /* pg_logical_slot_peek_changes */
-        {.fn = 3785, .rows = peek_binary_changes},                            /* pg_logical_slot_peek_binary_changes */
-        {.fn = 3786, .rows = create_slot},                                    /* pg_create_logical_replication_slot */
-        {.fn = 3878, .rows = advance_slot},                                   /* pg_replication_slot_advance */
+        /* pg_logical_slot_get_changes, and its relatives */
+        {.fn = 3782, .start = get_changes, .next_row = next_change, .end = end_changes},
+        {.fn = 3783, .start = get_binary_changes, .next_row = next_change, .end = end_changes},
+        {.fn = 3784, .start = peek_changes, .next_row = next_change, .end = end_changes},
+        {.fn = 3785, .start = peek_binary_changes, .next_row = next_change, .end = end_changes},
+        {.fn = 3786, .rows = create_slot},  /* pg_create_logical_replication_slot */
+        {.fn = 3878, .rows = advance_slot}, /* pg_replication_slot_advance */
         {.fn = 6169, .rows = logical_slot_statistics, .flags = FN_READS_SESSION}, /* pg_stat_get_replication_slot */
     };
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));

@@ -6,6 +6,7 @@ logical_sources = files(
   'history/undo.c',
   'history/undo_apply.c',
   'history/undo_conflicts.c',
+  'message_spool.c',
   'origins.c',
   'part.c',
   'pgoutput.c',

@@ -375,10 +375,12 @@ void **srf_own(SrfState *s)
     return &s->own;
 }
 
+/* The rows end with the one whose strings reach STREAM_BYTES. */
 static Status stream_next(FnCtx *fx, SrfState *s, Vector *const *out, uint32_t capacity, uint32_t *out_n)
 {
+    enum { STREAM_BYTES = 1024 * 1024 };
     uint32_t n = 0;
-    for (; n < capacity; n++) {
+    for (size_t bytes = 0; n < capacity && bytes < STREAM_BYTES; n++) {
         const void *const *values;
         Status st = s->def->next_row(fx, s, &values);
         if (st != ST_OK) {
@@ -393,6 +395,7 @@ static Status stream_next(FnCtx *fx, SrfState *s, Vector *const *out, uint32_t c
                 memcpy(vec_at(out[i], n), values[i], phys_bytes((PhysType)out[i]->phys));
             } else {
                 const Str text = strview_str(values[i]);
+                bytes += text.len;
                 if (!heap_str(&out[i]->heap, text.p, text.len, vec_at(out[i], n))) {
                     return ctx_nomem(fx->cx, text.len);
                 }
