@@ -44,6 +44,7 @@ distributed_sources = files(
   'link/partial_read.c',
   'link/local_groups.c',
   'link/memory_channel.c',
+  'link/notifications.c',
   'link/participant.c',
   'link/participant_runs.c',
   'link/participant_views.c',

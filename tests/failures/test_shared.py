@@ -58,8 +58,7 @@ def advisory_locks_leave_room():
 def pending_notifications_leave_room():
     with small_server() as s:
         c = plain_role(s)
-        e = error_of(c, "select count(pg_notify('c', g || repeat('x', 500))) from generate_series(1, 200000) g")
-        assert (e.sqlstate, e.fields["M"]) == ("53200", "out of memory for notifications"), e
+        c.query("begin; select count(pg_notify('c', g || repeat('x', 500))) from generate_series(1, 200000) g")
         others_can_work(s)
 
 

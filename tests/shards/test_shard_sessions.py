@@ -100,6 +100,21 @@ def notifications_reach_the_listeners_of_all_groups():
         hears(b, "heard")
 
 
+def many_notifications_pass_between_groups_in_parts():
+    """They go from a trigger in group 3 to the coordinator in group 2, and from there to home."""
+    with connect(1) as home, connect(2) as a, connect(3) as b:
+        home.query("""create function flood() returns trigger language plpgsql as $$ begin
+                       perform pg_notify('news', rpad((g % new.v)::text, 7000)) from generate_series(0, 499) g;
+                       return null; end $$;
+                   create trigger flood after update on t for each row execute function flood()""")
+        b.query("listen news")
+        change = f"update t set v = {{}} where k = {KEYS[3]}"
+        a.query(f"begin; savepoint s; {change.format(450)}; rollback to s; {change.format(300)}; "
+                f"{change.format(400)}; commit")
+        hears(b, *(str(g).ljust(7000) for g in range(400)))
+        home.query("drop function flood cascade")
+
+
 def a_notification_shares_the_fate_of_its_commit():
     with connect(2) as a, connect(3) as b:
         b.query("listen news")
@@ -230,7 +245,8 @@ with tempfile.TemporaryDirectory() as FAULTS:
                                       f"and group_id = {group}") for group in LEADERS}
         tap.run(a_read_of_one_other_group_is_confirmed_there_alone,
                 advisory_locks_exclude_the_sessions_of_all_groups, the_locks_of_a_transaction_end_with_it,
-                notifications_reach_the_listeners_of_all_groups, a_notification_shares_the_fate_of_its_commit,
+                notifications_reach_the_listeners_of_all_groups, many_notifications_pass_between_groups_in_parts,
+                a_notification_shares_the_fate_of_its_commit,
                 reference_tables_change_from_any_group, a_reference_row_is_locked_in_home_by_its_key,
                 transition_tables_need_a_session_in_the_group_of_their_table,
                 a_follower_of_home_reads_the_commits_of_all_groups, a_session_ends_with_what_it_has_in_home)

@@ -70,6 +70,7 @@ wire_scripts = [
   'test_nearest',
   'test_spatial_indexes',
   'test_notify',
+  'test_spilled_results',
   'test_repeated',
   'test_overload',
   'test_parallel',

@@ -9,7 +9,6 @@ import sys
 
 import tap
 from server import Server
-from pgwire import PgError
 
 
 def listener(*channels, **options):
@@ -23,14 +22,6 @@ def next_payload(c):
     kind, body = c._receive()
     assert kind == b"A", (kind, body)
     return body[4:].split(b"\0")[1].decode()
-
-
-def state_of(c, sql):
-    try:
-        c.query(sql)
-        return ""
-    except PgError as e:
-        return e.sqlstate
 
 
 def usage(c):
@@ -71,15 +62,13 @@ def all_listeners_hear_the_order_of_the_commits():
     assert [int(p) for p in first if p.isdigit()] == list(range(1, senders * rounds + 1))
 
 
-def a_listener_that_does_not_read_fills_the_queue_and_loses_nothing():
-    stalled, sender, warnings, sent = listener("big"), server.connect(), [], 0
-    sender.on_notice = warnings.append
+def a_listener_that_does_not_read_loses_nothing():
+    stalled, sender, sent = listener("big"), server.connect(), 0
     flood = "SELECT pg_notify('big', rpad(i::text, 7000)) FROM generate_series({0}, {0} + 19) i"
-    while (state := state_of(sender, flood.format(sent))) == "":
+    while usage(sender) * 8 * 1024 < 4:  # megabytes
+        sender.query(flood.format(sent))
         sent += 20
-        assert sent < 20000, "more than the queue and the socket can hold"
-    assert state == "54000" and usage(sender) <= 1
-    assert warnings[0]["M"].startswith("NOTIFY queue is") and f"PID {stalled.pid} " in warnings[0]["D"], warnings
+        assert sent < 20000, "more than the socket can hold"
     assert [int(next_payload(stalled)) for _ in range(sent)] == list(range(sent))
     assert usage(sender) == 0
 
@@ -90,7 +79,7 @@ def a_listener_in_a_transaction_holds_only_its_own_channels():
     sender.query("NOTIFY rare")
     for _ in range(10):
         sender.query("SELECT pg_notify('frequent', rpad(i::text, 7000)) FROM generate_series(1, 50) i")
-    assert 0 < usage(sender) < 0.001
+    assert 0 < usage(sender) < 1e-7
     busy.query("UNLISTEN rare; COMMIT")
     assert usage(sender) == 0
 
@@ -116,5 +105,5 @@ def the_shell_prints_them_as_psql_does():
 
 with Server(sys.argv[1], "--set", "notify_queue_memory=1MB") as server:
     tap.run(databases_do_not_hear_each_other, all_listeners_hear_the_order_of_the_commits,
-            a_listener_that_does_not_read_fills_the_queue_and_loses_nothing, a_listener_in_a_transaction_holds_only_its_own_channels,
+            a_listener_that_does_not_read_loses_nothing, a_listener_in_a_transaction_holds_only_its_own_channels,
             notifications_do_not_keep_an_idle_session_alive, the_shell_prints_them_as_psql_does)

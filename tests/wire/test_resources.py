@@ -395,8 +395,8 @@ def sessions_of_a_role_share_its_memory():
         a.query("rollback")
         notify = "do $$begin for i in 1..{} loop perform pg_notify('c', repeat('x', 7000) || i); end loop; end$$"
         a.query("begin; savepoint s; " + notify.format(2000))
-        assert usage(b, "role_memory_limit")[0] > 14000000
-        fails("53200", a.query, notify.format(6000))
+        assert usage(b, "role_memory_limit")[0] < 8000000, "most of them are in a file"
+        fails("53400", a.query, notify.format(60000))
         a.query("rollback to s; " + notify.format(2000) + "; commit")
         b.query(hold + "; commit")
         assert value(b, sort_of(36)) == "36000"

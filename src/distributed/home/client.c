@@ -5,6 +5,7 @@
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home_int.h"
+#include "distributed/link/notifications.h"
 #include "distributed/link/link_int.h"
 
 /* ---- life ---- */
@@ -135,19 +136,19 @@ bool home_has_session_locks(const Session *s)
 
 /* ---- the end of a transaction ---- */
 
-static Status put_notification(void *out, Str channel, Str payload)
+static Status send_part(void *client, Str message)
 {
-    wire_put_field(out, channel);
-    wire_put_field(out, payload);
-    return ST_OK;
+    HomeClient *c = client;
+    TRY(ctx_poll(&c->session->cx));
+    return call(c, CALL_WRITES, message, NULL, NULL);
 }
 
 static Status send_notifications(HomeClient *c, StrBuf *request)
 {
-    Session *s = c->session;
-    wire_put_u8(request, HOME_NOTIFY);
-    TRY(notify_hand_over(s, put_notification, request));
-    return request->failed ? ctx_nomem(&s->cx, request->len) : call(c, CALL_WRITES, strbuf_str(request), NULL, NULL);
+    TRY(notify_make_distinct(c->session));
+    TRY(notifications_encode(c->session, HOME_NOTIFY_PART, send_part, c, request));
+    request->p[0] = HOME_NOTIFY;
+    return call(c, CALL_WRITES, strbuf_str(request), NULL, NULL);
 }
 
 Status home_before_commit(Session *s, bool *io_is_shared)
@@ -156,7 +157,7 @@ Status home_before_commit(Session *s, bool *io_is_shared)
     if (LIKELY(c == NULL)) {
         return ST_OK;
     }
-    const bool notifies = notify_mark(s).n_sent > 0;
+    const bool notifies = notify_mark(s).sent.count > 0;
     const bool writes = s->txn != NULL && (txn_id(s->txn).v != 0 || remote_has_written(s));
     if (!notifies && !(writes && c->has_locks)) { /* H2 */
         return ST_OK;

@@ -17,6 +17,7 @@ typedef enum HomeRequest {
     HOME_UNSUBSCRIBE = 4,
     HOME_FETCH = 5,
     HOME_POLL = 6,
+    HOME_NOTIFY_PART = 7,
 } HomeRequest;
 
 /* The answer to HOME_ADVISORY. */
@@ -40,8 +41,11 @@ typedef struct HomeService {
 
 /* notifications.c */
 
-/* Decodes the notifications of a HOME_NOTIFY request, and holds them in the participant until its transaction ends. */
-STATUS notifications_hold(Session *s, WireReader *r);
+/*
+ * Decodes the notifications of a HOME_NOTIFY_PART request, or with `is_last` of a HOME_NOTIFY request, and holds them in
+ * the participant until its transaction ends. The last request reserves their room in the queue.
+ */
+STATUS notifications_hold(Session *s, WireReader *r, bool is_last);
 
 /* Frees the notifications of all prepared parts, when the engine closes. */
 void notifications_drop_all(Engine *e);

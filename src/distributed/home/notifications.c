@@ -1,14 +1,16 @@
 /*
  * distributed/home/notifications.c: notifications that wait in home for the commit of their transaction (H3).
  *
- * They are in memory only. That loses none, because no listener outlives home's engine.
+ * They are in memory or in a temporary file. That loses none, because no listener outlives home's engine.
  */
 #include "distributed/home/home_int.h"
+#include "distributed/link/notifications.h"
 #include "session/notify/notify_queue.h"
 
 typedef struct HeldNotifications {
     NotifyListener sender; /* keeps the database's queue; a prepared part may outlive its participant */
     NotifyBatch batch;
+    bool is_complete; /* the batch has all its parts, and is admitted */
 } HeldNotifications;
 
 /* Publishes them if their transaction has committed. */
@@ -17,45 +19,18 @@ static void release(Engine *e, HeldNotifications *held)
     if (held == NULL) {
         return;
     }
-    notify_publish(held->batch.queue);
+    notify_publish(held->sender.queue);
     notify_batch_withdraw(&held->batch);
-    for (size_t i = 0; i < held->batch.items.n; i++) {
-        notification_free(&e->notify, held->batch.items.v[i]);
-    }
-    VEC_DONE(&held->batch.items);
+    notify_batch_clear(&held->batch);
     notify_detach(&held->sender);
     mem_free(&e->budget, held, sizeof *held);
 }
 
 /* ---- of a participant ---- */
 
-static Status fill(Session *s, WireReader *r, NotifyBatch *batch)
-{
-    while (r->left.len > 0) {
-        const Str channel = wire_take_text(r), payload = wire_take_text(r);
-        TRY(wire_check(&s->cx, r,
-                       channel.len > 0 && channel.len < NOTIFY_CHANNEL_BYTES && payload.len < NOTIFY_PAYLOAD_BYTES));
-        Notification *item = VEC_RESERVE(&batch->items, 1)
-                                 ? notification_new(&s->engine->notify, session_origin(s).pid, channel, payload)
-                                 : NULL;
-        if (item == NULL) {
-            return ctx_nomem(&s->cx, payload.len);
-        }
-        batch->items.v[batch->items.n++] = item;
-    }
-    return notify_batch_admit(batch)
-               ? ST_OK
-               : err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "too many notifications in the NOTIFY queue");
-}
-
-Status notifications_hold(Session *s, WireReader *r)
+static Status begin_holding(Session *s, Participant *p)
 {
     Engine *e = s->engine;
-    Participant *p = s->own->cluster.participant;
-    TRY(wire_check(&s->cx, r, participant_is_joined(p) && p->notifications == NULL));
-    if (r->left.len == 0) {
-        return ST_OK;
-    }
     HeldNotifications *held = mem_alloc0(&e->budget, sizeof *held);
     if (held == NULL) {
         return ctx_nomem(&s->cx, sizeof *held);
@@ -65,9 +40,31 @@ Status notifications_hold(Session *s, WireReader *r)
         mem_free(&e->budget, held, sizeof *held);
         return ctx_nomem(&s->cx, sizeof *held);
     }
-    held->batch = (NotifyBatch){.items.budget = &e->budget, .queue = held->sender.queue};
+    notify_batch_init(&held->batch, &e->notify, &e->budget, session_origin(s).pid);
     p->notifications = held;
-    const Status st = fill(s, r, &held->batch);
+    return ST_OK;
+}
+
+/* The coordinator has removed the duplicates. */
+static Status fill(Session *s, WireReader *r, HeldNotifications *held, bool is_last)
+{
+    TRY(notifications_decode(&s->cx, r, &held->batch));
+    return is_last ? notify_batch_admit(&s->cx, &held->batch, held->sender.queue) : ST_OK;
+}
+
+Status notifications_hold(Session *s, WireReader *r, bool is_last)
+{
+    Participant *p = s->own->cluster.participant;
+    TRY(wire_check(&s->cx, r,
+                   participant_is_joined(p) && (p->notifications == NULL || !p->notifications->is_complete)));
+    if (p->notifications == NULL && r->left.len == 0) {
+        return ST_OK;
+    }
+    if (p->notifications == NULL) {
+        TRY(begin_holding(s, p));
+    }
+    p->notifications->is_complete = is_last;
+    const Status st = fill(s, r, p->notifications, is_last);
     if (st != ST_OK) {
         home_notifications_end(s);
     }
@@ -77,7 +74,7 @@ Status notifications_hold(Session *s, WireReader *r)
 void home_notifications_commit(Session *s)
 {
     HeldNotifications *held = s->own->cluster.participant->notifications;
-    if (held != NULL) {
+    if (held != NULL && held->is_complete) {
         txn_set_commit_note(s->txn, &held->batch);
     }
 }
@@ -121,7 +118,7 @@ Status home_notifications_prepare(Session *s, uint64_t part)
 void home_part_ends(Engine *e, uint64_t part, Txn *t)
 {
     HeldNotifications *held = find(e, part, false);
-    if (held != NULL) {
+    if (held != NULL && held->is_complete) {
         txn_set_commit_note(t, &held->batch);
     }
 }

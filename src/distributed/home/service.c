@@ -180,7 +180,8 @@ Status home_serve(Session *s, Str request, StrBuf *answer)
     WireReader r = {.left = request};
     switch (h != NULL ? wire_take_u8(&r) : 0) {
     case HOME_ADVISORY: return serve_advisory(s, &r, answer);
-    case HOME_NOTIFY: return notifications_hold(s, &r);
+    case HOME_NOTIFY: return notifications_hold(s, &r, true);
+    case HOME_NOTIFY_PART: return notifications_hold(s, &r, false);
     case HOME_SUBSCRIBE: return serve_listening(s, &r, true, answer);
     case HOME_UNSUBSCRIBE: return serve_listening(s, &r, false, answer);
     case HOME_FETCH: return serve_fetch_notifications(s, &r, answer);

@@ -8,6 +8,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/link_int.h"
+#include "distributed/link/notifications.h"
 #include "txn/distributed.h"
 
 void quiet_begin(Session *s, Quiet *q)
@@ -136,6 +137,7 @@ void request_init(Request *r, Link *link)
 
 void request_done(Request *r)
 {
+    link_drop_notifications(r);
     if (r->link->request == r) {
         r->link->request = NULL;
     }
@@ -252,6 +254,10 @@ void link_cancel(Link *link)
 static Status receive_answer(Ctx *cx, Link *link)
 {
     TRY(wire_receive(cx, link->channel, &link->inbox));
+    while (link_has_notifications(link)) {
+        TRY(link_keep_notifications(cx, link));
+        TRY(wire_receive(cx, link->channel, &link->inbox));
+    }
     if (!wire_is_step(strbuf_str(&link->inbox), STEP_HELD)) {
         return ST_OK;
     }
@@ -376,6 +382,7 @@ Status link_read(Request *r, WireReader *out_items)
     (void)wire_take_u32(out_items);
     WireReader asides = {.left = wire_take_field(out_items)};
     TRY(wire_check(&s->cx, out_items, true));
+    TRY(link_pass_on_notifications(r));
     return pass_on(s, &asides);
 }
 
@@ -474,6 +481,9 @@ static void put_request(Link *link, Request *r)
     wire_put_u64(&link->steps, ++link->n_requests);
     link->awaits_answer = true;
     link->request = r;
+    if (r != NULL) {
+        link_drop_notifications(r); /* of an attempt that was lost */
+    }
     link->is_told = r == NULL;
     locality_note_use(&link->session->own->cluster.used_groups, link->group);
 }

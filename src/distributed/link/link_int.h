@@ -35,7 +35,8 @@ typedef struct Request {
     Link *link;
     RequestState state;
     StrBuf answer;
-    unsigned flags; /* of the answer */
+    unsigned flags;                    /* of the answer */
+    struct NotifyBatch *notifications; /* those that came ahead of the answer; NULL = none */
     /* The relation and the shard that error messages name. `rel` may be NULL. */
     const CatRelation *rel;
     uint32_t shard;

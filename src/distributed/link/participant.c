@@ -7,6 +7,7 @@
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/callback.h"
+#include "distributed/link/notifications.h"
 #include "distributed/link/participant_int.h"
 #include "session/cluster/served.h"
 #include "session/replica/replica.h"
@@ -427,6 +428,9 @@ static Status answer(Participant *p, Ctx *cx, Status st, Lsn log_end, StrBuf *he
         put_failure(p, st);
     }
     TRY(p->has_work ? pass_gate(p, log_end, st != ST_OK) : ST_OK);
+    if (!p->is_nested) { /* see put_head */
+        TRY(participant_send_notifications(cx, p));
+    }
     strbuf_reset(head);
     put_head(p, st != ST_OK, head);
     const Str parts[] = {strbuf_str(head), strbuf_str(&p->items)};

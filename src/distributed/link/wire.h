@@ -37,6 +37,8 @@ typedef enum Step {
     STEP_HELD = 16, /* from a participant, also unasked: it has not begun the next request, and will disconnect */
     /* This one ends its message. */
     STEP_RESUME = 17, /* the reply to a callback (callback.h) */
+    /* This one is a message of its own, from a participant. */
+    STEP_NOTIFICATIONS = 18, /* some of those that are too many for the answer that follows */
     /* The steps after STEP_REQUEST have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,

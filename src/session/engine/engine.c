@@ -517,7 +517,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
                                    : txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {
         size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
-        notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
+        notify_hub_start(&e->notify, e->vfs, e->txns, notify < most ? notify : most);
         txn_watch_freezing(e->txns, e->crash_watch, background_key(e, BACKGROUND_FREEZING, 0, 0));
         if (e->replica == NULL && e->links == NULL) {
             txn_allow_reordering(e->txns);

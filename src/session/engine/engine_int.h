@@ -37,8 +37,11 @@ enum { ENGINE_SECRET_BYTES = 32 };
 /* What the notification queues of all databases share (notify_queue.c). */
 typedef struct NotifyHub {
     Budget *budget;
+    Vfs *vfs;
     size_t limit_bytes;
-    Budget room; /* counts committed notifications against the limit; their memory is `budget`'s */
+    Budget room;      /* counts committed notifications against the limit; their memory is `budget`'s */
+    Budget file_room; /* counts the bytes of those in files */
+    _Atomic uint32_t is_evicting;
     _Atomic uint64_t next_serial;
     _Atomic int64_t next_warning_us;
     Mutex mutex;      /* guards the two maps */
@@ -46,7 +49,7 @@ typedef struct NotifyHub {
     U64Map listeners; /* pid -> NotifyListener */
 } NotifyHub;
 void notify_hub_init(NotifyHub *hub, Budget *budget);
-void notify_hub_start(NotifyHub *hub, TxnSystem *txns, size_t limit_bytes); /* before the first session */
+void notify_hub_start(NotifyHub *hub, Vfs *vfs, TxnSystem *txns, size_t limit_bytes); /* before the first session */
 void notify_hub_done(NotifyHub *hub);
 
 /* routine/invoke.c: the kernels that call users' routines. */

@@ -36,10 +36,20 @@ struct SessionNotify {
     /* Of the current transaction. */
     VEC(ListenAction) actions;
     NotifyBatch batch;
-    bool is_sending;    /* the batch was handed to the commit: other publishers may write to it until ours has run */
-    NameTable distinct; /* the batch's notifications by channel and payload */
-    size_t role_bytes;  /* of the batch, which are charged to the session as well if its role has a limit */
+    bool is_sending; /* the batch was handed to the commit: other publishers may write to it until ours has run */
 };
+
+static Listening *listening_find(const SessionNotify *n, const char *channel)
+{
+    return (Listening *)(void *)names_find(&n->channels, channel);
+}
+
+static const NotifySubscription *find_subscription(const NotifyListener *listener, const char *channel)
+{
+    STATIC_ASSERT(offsetof(SessionNotify, listener) == 0, "the listener leads to its session's state");
+    const Listening *l = listening_find((const SessionNotify *)(const void *)listener, channel);
+    return l != NULL ? &l->subscription : NULL;
+}
 
 /* Most sessions never listen or notify, and have none of this. */
 static Status attach(Session *s)
@@ -54,14 +64,14 @@ static Status attach(Session *s)
     n->listener.pid = s->pid;
     n->listener.wake = s->own->options.notified;
     n->listener.owner = s->own->options.owner;
+    n->listener.find = find_subscription;
     if (!notify_attach(&s->engine->notify, s->view.database, &n->listener)) {
         mem_free(&s->budget, n, sizeof *n);
         return ctx_nomem(&s->cx, sizeof *n);
     }
-    n->batch.queue = n->listener.queue;
-    n->actions.budget = n->batch.items.budget = &s->budget;
+    notify_batch_init(&n->batch, &s->engine->notify, &s->budget, s->pid);
+    n->actions.budget = &s->budget;
     u64map_init(&n->channels.map, &s->budget);
-    u64map_init(&n->distinct.map, &s->budget);
     TAILQ_INIT(&n->listenings);
     s->own->notify = n;
     return ST_OK;
@@ -74,11 +84,6 @@ static bool goes_through_home(const Session *s)
 }
 
 /* ---- the session's channels ---- */
-
-static Listening *listening_find(const SessionNotify *n, const char *channel)
-{
-    return (Listening *)(void *)names_find(&n->channels, channel);
-}
 
 static Status listening_begin(Session *s, const ListenAction *a)
 {
@@ -163,7 +168,16 @@ Status notify_unlisten(Session *s, Str channel)
     return channel.p != NULL ? add_action(s, UNLISTEN_ONE, channel) : add_action(s, UNLISTEN_ALL, STR_LIT(""));
 }
 
-enum { NOTIFICATIONS_ALWAYS_ALLOWED = 128 };
+/* What would fit into the memory of the queue is allowed under any temp_file_limit. */
+static Status check_temp_file_limit(Session *s, const NotifyBatch *b)
+{
+    const int64_t limit_bytes = s->own->temp_quota.limit_bytes;
+    if (limit_bytes < 0 || b->end.bytes <= (uint64_t)limit_bytes || b->end.bytes <= b->hub->limit_bytes) {
+        return ST_OK;
+    }
+    return err_set(&s->error, ST_CONFIGURATION_LIMIT, "temporary file size exceeds temp_file_limit (%lldkB)",
+                   (long long)(limit_bytes / 1024));
+}
 
 Status notify_send(Session *s, Str channel, Str payload)
 {
@@ -178,27 +192,8 @@ Status notify_send(Session *s, Str channel, Str payload)
     TRY(sysinfo_refuse_in_live_query(&s->sys, &s->error, "NOTIFY"));
     TRY(goes_through_home(s) ? distribution(s)->admit_notify(s, "NOTIFY") : ST_OK);
     TRY(attach(s));
-    SessionNotify *n = s->own->notify;
-    /* Notifications are the engine's memory, which may use the reserve (base/mem.h); a few are always allowed. */
-    if (n->batch.items.n >= NOTIFICATIONS_ALWAYS_ALLOWED && budget_spare(&s->budget) == 0) {
-        Status st = err_set(&s->error, ST_OUT_OF_MEMORY, "out of memory for notifications");
-        err_detail(&s->error, "The transaction has sent %zu notifications.", n->batch.items.n);
-        return st;
-    }
-    Notification *item = notification_new(&s->engine->notify, s->pid, channel, payload);
-    if (item == NULL) {
-        return ctx_nomem(&s->cx, sizeof *item + payload.len);
-    }
-    bool is_duplicate = names_find(&n->distinct, item->text) != NULL;
-    const size_t role_bytes = !is_duplicate && s->budget.group != NULL ? item->bytes : 0;
-    const bool is_charged = budget_charge(&s->budget, role_bytes);
-    n->role_bytes += is_charged ? role_bytes : 0;
-    if (is_duplicate || !is_charged || !VEC_RESERVE(&n->batch.items, 1) || !names_add(&n->distinct, &item->named)) {
-        notification_free(&s->engine->notify, item);
-        return is_duplicate ? ST_OK : ctx_nomem(&s->cx, sizeof *item);
-    }
-    n->batch.items.v[n->batch.items.n++] = item;
-    return ST_OK;
+    TRY(check_temp_file_limit(s, &s->own->notify->batch));
+    return notify_batch_add(&s->cx, &s->own->notify->batch, channel, payload);
 }
 
 /* ---- savepoints ---- */
@@ -206,7 +201,7 @@ Status notify_send(Session *s, Str channel, Str payload)
 NotifyMark notify_mark(const Session *s)
 {
     const SessionNotify *n = s->own->notify;
-    return n != NULL ? (NotifyMark){.n_actions = n->actions.n, .n_sent = n->batch.items.n} : (NotifyMark){0};
+    return n != NULL ? (NotifyMark){.n_actions = n->actions.n, .sent = n->batch.end} : (NotifyMark){0};
 }
 
 void notify_back_to(Session *s, NotifyMark mark)
@@ -216,25 +211,16 @@ void notify_back_to(Session *s, NotifyMark mark)
         return;
     }
     n->actions.n = mark.n_actions;
-    while (n->batch.items.n > mark.n_sent) {
-        Notification *item = n->batch.items.v[--n->batch.items.n];
-        const size_t role_bytes = item->bytes < n->role_bytes ? item->bytes : n->role_bytes;
-        budget_release(&s->budget, role_bytes);
-        n->role_bytes -= role_bytes;
-        names_remove(&n->distinct, &item->named);
-        notification_free(&s->engine->notify, item);
-    }
+    notify_batch_back_to(&n->batch, mark.sent);
 }
 
 Status notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str payload), void *arg)
 {
-    const SessionNotify *n = s->own->notify;
-    for (size_t i = 0; n != NULL && i < n->batch.items.n; i++) {
-        const char *text = n->batch.items.v[i]->text;
-        const size_t channel_len = (uint8_t)text[0];
-        TRY(fn(arg, (Str){text + 1, channel_len}, str_from(text + 1 + channel_len)));
+    SessionNotify *n = s->own->notify;
+    if (n != NULL) {
+        TRY(notify_batch_each(&s->cx, &n->batch, fn, arg));
+        notify_batch_clear(&n->batch);
     }
-    notify_back_to(s, (NotifyMark){.n_actions = notify_mark(s).n_actions});
     return ST_OK;
 }
 
@@ -243,7 +229,12 @@ Status notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str pay
 bool notify_is_pending(const Session *s)
 {
     NotifyMark now = notify_mark(s);
-    return now.n_actions > 0 || now.n_sent > 0;
+    return now.n_actions > 0 || now.sent.count > 0;
+}
+
+Status notify_make_distinct(Session *s)
+{
+    return s->own->notify != NULL ? notify_batch_make_distinct(&s->cx, &s->own->notify->batch) : ST_OK;
 }
 
 /* As in PostgreSQL, senders learn who holds the queue up before it is full. */
@@ -274,14 +265,13 @@ Status notify_before_commit(Session *s)
             TRY(listening_begin(s, a));
         }
     }
-    if (n->batch.items.n == 0) {
+    if (n->batch.end.count == 0) {
         return ST_OK;
     }
     TRY(block_need(s));
+    TRY(notify_make_distinct(s));
     warn_if_filling(s);
-    if (!notify_batch_admit(&n->batch)) {
-        return err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "too many notifications in the NOTIFY queue");
-    }
+    TRY(notify_batch_admit(&s->cx, &n->batch, n->listener.queue));
     n->is_sending = true;
     txn_set_commit_note(s->txn, &n->batch);
     return ST_OK;
@@ -320,7 +310,7 @@ void notify_end(Session *s, bool committed)
     SessionNotify *n = s->own->notify;
     if (committed && n->is_sending) {
         notify_publish(n->listener.queue);
-        ASSERT(n->batch.items.n == 0);                /* the commit has called the hook */
+        ASSERT(n->batch.queue == NULL);               /* the commit has called the hook */
         atomic_store(&s->cx.intr_masked, UINT32_MAX); /* S7 holds even if it has written nothing */
     }
     n->is_sending = false;
@@ -329,13 +319,8 @@ void notify_end(Session *s, bool committed)
     }
     each_affected(s, end_unless_wanted);
     notify_batch_withdraw(&n->batch);
-    notify_back_to(s, (NotifyMark){0});
-    budget_release(&s->budget, n->role_bytes);
-    n->role_bytes = 0;
+    notify_batch_clear(&n->batch);
     VEC_DONE(&n->actions);
-    VEC_DONE(&n->batch.items);
-    u64map_done(&n->distinct.map);
-    u64map_init(&n->distinct.map, &s->budget);
 }
 
 void notify_done(Session *s)
@@ -366,6 +351,31 @@ static bool next_from_home(Session *s, SessionNotification *out)
     return false;
 }
 
+/* No statement runs, so only the end of the session interrupts it. A listener that goes on has missed nothing. */
+static bool next_from_queue(Session *s, SessionNotification *out, Lsn *out_gate)
+{
+    Error err;
+    Ctx cx;
+    NotifyListener *l = &s->own->notify->listener;
+    if (atomic_load(&l->oldest) == 0) {
+        return false;
+    }
+    err_clear(&err);
+    ctx_init(&cx, &err, &s->budget, NULL);
+    cx.intr = &s->intr;
+    atomic_store(&cx.intr_masked, ~(uint32_t)(INTR_TERMINATE | INTR_SHUTDOWN));
+    cx.tally = s->cx.tally;
+    cx.owner = s->cx.owner;
+    cx.wait_begin = s->cx.wait_begin;
+    cx.wait_end = s->cx.wait_end;
+    const Status st = notify_take(&cx, l, out, out_gate);
+    if (st != ST_OK && st != ST_END && (atomic_load(&s->intr) & (INTR_TERMINATE | INTR_SHUTDOWN)) == 0) {
+        log_error(s->engine->log, LOG_ERROR, &err, "reading notifications for a listener, whose session ends");
+        session_interrupt(s, INTR_TERMINATE);
+    }
+    return st == ST_OK;
+}
+
 bool session_next_notification(Session *s, SessionNotification *out)
 {
     SessionPrivate *own = s->own;
@@ -376,7 +386,7 @@ bool session_next_notification(Session *s, SessionNotification *out)
     if (goes_through_home(s)) {
         return next_from_home(s, out);
     }
-    if (!notify_take(&own->notify->listener, out, &gate)) {
+    if (!next_from_queue(s, out, &gate)) {
         return false;
     }
     block_raise_gate(&own->block, gate); /* A2 */

@@ -27,8 +27,15 @@ STATUS notify_each_channel(Session *s, Status (*fn)(void *arg, Str channel), voi
 
 /* Returns whether the transaction has run LISTEN, UNLISTEN or NOTIFY. */
 bool notify_is_pending(const Session *s);
+
+/* A place among a transaction's notifications: how many come before it, and their size in a file. */
+typedef struct NotifyPosition {
+    uint64_t count, bytes;
+} NotifyPosition;
+
 typedef struct NotifyMark {
-    size_t n_actions, n_sent;
+    size_t n_actions;
+    NotifyPosition sent;
 } NotifyMark;
 
 /* Returns the numbers of the transaction's pending actions and notifications, for a savepoint. */
@@ -36,6 +43,9 @@ NotifyMark notify_mark(const Session *s);
 
 /* Discards the LISTEN, UNLISTEN and NOTIFY commands since `mark`. */
 void notify_back_to(Session *s, NotifyMark mark);
+
+/* Removes the duplicates among notifications that have spilled. No rollback to a savepoint may follow. */
+STATUS notify_make_distinct(Session *s);
 
 /*
  * Subscribes to the transaction's new channels, and reserves room for its notifications. Fails with 54000 if the queue

@@ -9,42 +9,23 @@
  *     notify_batch_admit -> (commit point) notify_batch_arrive -> notify_publish -> notify_take, once by each subscriber
  *                        `-> (the commit fails) notify_batch_withdraw
  *
- * The invariants A1 to A5 are in README.md.
+ * Notifications that are not in memory are in files, each with a range of serial numbers of its own: a large batch, or the
+ * oldest of a queue (notify_eviction.c). A listener holds a reference to each file that may have something for it, and
+ * reads it through in its turn.
+ *
+ * The invariants A1 to A6 are in README.md.
  */
 #ifndef RDB_SESSION_NOTIFY_NOTIFY_QUEUE_H
 #define RDB_SESSION_NOTIFY_NOTIFY_QUEUE_H
 
-#include "session/core.h"
-
-typedef struct NotifyQueue NotifyQueue; /* of one database */
-typedef struct NotifyChannel NotifyChannel;
-
-/* It belongs to its transaction until the commit point; from then on the queue's mutex guards it. */
-typedef struct Notification {
-    Named named;               /* by `text`, in its transaction's table of duplicates */
-    struct Notification *next; /* in its channel */
-    uint64_t serial;           /* its place in the commit order, from 1 */
-    Lsn gate;
-    int32_t pid;
-    uint32_t unread; /* by so many subscriptions */
-    uint32_t bytes;  /* allocated */
-    char text[];     /* one string: a byte with the length of the channel's name, that name, the payload */
-} Notification;
-
-/* The notifications of one transaction. */
-typedef struct NotifyBatch {
-    VEC(Notification *) items;
-    size_t admitted_bytes;
-    Lsn gate;
-    NotifyQueue *queue;
-    struct NotifyBatch *next; /* among those that have arrived */
-} NotifyBatch;
+#include "session/notify/notify_batch.h"
 
 /* One listener on one channel. The queue's mutex guards all of it. */
 typedef struct NotifySubscription {
     struct NotifyListener *listener;
     NotifyChannel *channel;
-    Notification *cursor;                    /* the next to be read; NULL: it has caught up */
+    uint64_t first_serial;                   /* it gets no earlier notification; never changes */
+    Notification *cursor;                    /* the next to be read from memory; NULL: it has caught up */
     size_t heap_index;                       /* with a cursor: its place in the listener's `behind` */
     struct NotifySubscription *next, **link; /* without: its place in the channel's `caught_up` */
 } NotifySubscription;
@@ -54,22 +35,26 @@ typedef struct NotifyListener {
     int32_t pid;
     void (*wake)(void *owner); /* SessionOptions.notified */
     void *owner;
+    /* Returns its subscription to the channel, or NULL. It runs on the listener's thread. */
+    const NotifySubscription *(*find)(const struct NotifyListener *l, const char *channel);
     NotifyQueue *queue;
     /* Written under the queue's mutex. */
     size_t n_subscriptions;
     VEC(NotifySubscription *) behind; /* a binary min-heap by the cursors' serial numbers */
-    _Atomic uint64_t oldest;          /* the serial number at its top; 0: there is nothing to read */
+    VEC(NotifyFile *) files;          /* a binary min-heap by their serial numbers */
+    _Atomic uint64_t oldest;          /* the least serial number at their tops; 0: there is nothing to read */
+    ChannelFilter channels;           /* those that it has subscribed to since it last had none */
+    LIST_ENTRY(NotifyListener) in_queue;
+    /* Only the listener's thread uses these. */
+    uint64_t last_serial; /* of the last notification that it has taken */
+    NotifyReader reader;  /* of the top of `files`; reader.file is NULL until it begins to read that */
     /* Publishers wake listeners after they have released the mutex. */
     _Atomic bool wake_pending; /* it is on a publisher's list, by `next_to_wake` */
     struct NotifyListener *next_to_wake;
     _Atomic uint32_t pins; /* publishers that may still touch it */
 } NotifyListener;
 
-/* NULL: no memory. The lengths are within the limits of SessionNotification. */
-Notification *notification_new(NotifyHub *hub, int32_t pid, Str channel, Str payload);
-void notification_free(NotifyHub *hub, Notification *n);
-
-/* `l` is zero but for pid, wake and owner. False: no memory. */
+/* `l` is zero but for pid, wake, owner and find. False: no memory. */
 MUST_CHECK bool notify_attach(NotifyHub *hub, Oid database, NotifyListener *l);
 /* It has no subscriptions left. Afterwards nobody wakes it. */
 void notify_detach(NotifyListener *l);
@@ -78,16 +63,19 @@ void notify_detach(NotifyListener *l);
 MUST_CHECK bool notify_subscribe(NotifyListener *l, const char *channel, NotifySubscription *out);
 /* Drops what it has not read. */
 void notify_unsubscribe(NotifySubscription *sub);
-/* The listener's oldest notification, which may leave the engine when *out_gate is durable. False: there is none. */
-MUST_CHECK bool notify_take(NotifyListener *l, SessionNotification *out, Lsn *out_gate);
+/*
+ * Takes the listener's oldest notification, which may leave the engine when *out_gate is durable. Returns ST_END if there
+ * is none. Only reading a file can fail, and only that heeds interrupts; the next call goes on at the same place.
+ */
+STATUS notify_take(Ctx *cx, NotifyListener *l, SessionNotification *out, Lsn *out_gate);
 
-/* Reserves room in the queue for the batch. False: the queue is full. */
-MUST_CHECK bool notify_batch_admit(NotifyBatch *b);
+/* Reserves room in the queue for a batch that is not empty and has no duplicates. Fails with 54000 if it is full. */
+STATUS notify_batch_admit(Ctx *cx, NotifyBatch *b, NotifyQueue *q);
 /* Gives the room back, if any is still reserved. */
 void notify_batch_withdraw(NotifyBatch *b);
 /* Takes the batch's place in the order. A TxnCommitHook: it neither waits nor allocates. */
 void notify_batch_arrive(void *batch, uint64_t commit_ts, Lsn gate);
-/* Moves all batches that have arrived to their channels, which leaves them empty, and wakes the listeners. */
+/* Moves all batches that have arrived to their channels, which ends their admission, and wakes the listeners. */
 void notify_publish(NotifyQueue *q);
 
 /* The share of the limit that is in use, from 0 to 1. */
