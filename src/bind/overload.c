@@ -681,8 +681,9 @@ static Status add_function(Candidates *c, const FnRow *fn, uint32_t place, const
 }
 
 /* Fails if no schema has a function of this name, and an installed extension omits it. */
-static Status refuse_omitted(const Coercer *c, const char *name, int32_t location)
+static Status refuse_omitted(const Coercer *c, const char *qualified_name, int32_t location)
 {
+    const char *dot = strrchr(qualified_name, '.'), *name = dot != NULL ? dot + 1 : qualified_name;
     const Extension *x = c->view != NULL ? extension_omitting(name) : NULL;
     const FnRow *installed = NULL;
     CatCandidates anywhere = {0};
@@ -694,8 +695,12 @@ static Status refuse_omitted(const Coercer *c, const char *name, int32_t locatio
     if (installed == NULL || anywhere.n > 0) {
         return ST_OK;
     }
-    return bind_error(c->param_arg, location, ST_FEATURE_NOT_SUPPORTED,
-                      "function %s is not supported by RustDB's extension \"%s\"", name, x->name);
+    const Status st = bind_error(c->param_arg, location, ST_FEATURE_NOT_SUPPORTED,
+                                 "function %s is not supported by RustDB's extension \"%s\"", name, x->name);
+    if (extension_supplements(extension_function_named(name))) {
+        err_hint(c->b.cx->err, "The extension was created by an earlier release. ALTER EXTENSION %s UPDATE adds it.", x->name);
+    }
+    return st;
 }
 
 static Status no_function(const Coercer *c, bool ambiguous, const char *name, const CallArgs *call)

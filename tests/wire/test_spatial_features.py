@@ -28,6 +28,7 @@ QUERIES = (
     "select id from place where ST_DWithin(at, 'POINT(9 9)', 2e5) order by 1",
     "select id from place order by at <-> 'POINT(9.01 9.03)' limit 5",
     "select count(*) from place a join place b on ST_Contains(a.g, b.g) where a.id < 600",
+    "select ST_AsText(ST_Polygonize(ST_Node(ST_Boundary(g)) order by id)) from place where id in (5, 10, 20)",
     """select ST_AsMVT(t, 'places', 4096, 'tile', 'id' order by id) from (
         select id, ST_AsMVTGeom(ST_Transform(g, 3857), ST_TileEnvelope(5, 17, 15)) tile from place
         where ST_Transform(g, 3857) && ST_TileEnvelope(5, 17, 15)) t""",
@@ -100,6 +101,24 @@ def limits_and_refusals():
     assert "<x" not in one(plain, """select ST_AsGML(3, ST_Point(1, 2), 0, 0, '><x', '"><x')""")
 
 
+def topology_and_geocoder_load_while_unused():
+    c = new_database("image")
+    c.query("""create schema tiger; create schema topology; create extension postgis; create extension fuzzystrmatch;
+        create extension postgis_tiger_geocoder schema tiger; create extension postgis_topology schema topology;
+        insert into tiger.geocode_settings (name, setting) values ('debug', 'true');
+        select setval('topology.topology_id_seq', 1, false); grant all on tiger.addr, tiger.addr_gid_seq to public;
+        grant all on function topology.createtopology(varchar), tiger.pprint_addy(tiger.norm_addy) to public;
+        set search_path = public, topology, tiger""")
+    for use in ("select CreateTopology('t', 4326)", "select topology.toTopoGeom(ST_Point(1, 2), 't', 1, 0)",
+                "insert into topology (name, srid) values ('t', 0)", "insert into layer values (1, 1)",
+                "select * from geocode('1 Main St')", "select tiger.normalize_address('1 Main St')", "table tiger.state"):
+        fails(c, use, "0A000")
+    copy, address = new_database("image_restored"), f"host=127.0.0.1 port={server.port} user=postgres dbname="
+    subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", address + "image_restored"], stdout=subprocess.DEVNULL,
+                   input=subprocess.check_output(["pg_dump", address + "image"]), check=True)
+    expect(copy, "select name from tiger.geocode_settings union all select name from topology.topology", "debug")
+
+
 def a_follower_answers():
     with Cluster(PROGRAM) as cluster:
         filled(cluster.leader().connect())
@@ -118,4 +137,4 @@ with Server(PROGRAM) as server:
     expected = answers(plain)
     assert all(expected) and len(expected[-1][0]) > 1000
     tap.run(frozen_partitions_and_their_dump, feeds_and_projections, policies_and_privileges, limits_and_refusals,
-            a_follower_answers, shards_answer)
+            topology_and_geocoder_load_while_unused, a_follower_answers, shards_answer)

@@ -47,7 +47,7 @@ def the_plugin_loads_on_first_use() -> None:
     assert not is_loaded()
     expect(c, "select ST_NPoints(ST_Buffer(g, 1)) from plain", "33")
     assert is_loaded()
-    for name in "raster", "topology":
+    for name in "raster", "sfcgal":
         fails(c, f"create extension postgis_{name}", "0A000")
 
 

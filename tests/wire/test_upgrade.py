@@ -284,6 +284,27 @@ def an_upgrade_fills_pg_shdepend():
                 run(PROGRAM, "check", server.data)
 
 
+def an_extension_of_format_6_gets_its_newer_functions():
+    members = """SELECT pg_describe_object(classid, objid, 0) FROM pg_depend JOIN pg_extension x ON x.oid = refobjid
+                 WHERE extname = 'postgis' AND deptype = 'e' AND classid = 'pg_proc'::regclass ORDER BY 1"""
+    call = "SELECT ST_NumGeometries(ST_Split('LINESTRING(0 0,2 0)', 'POINT(1 0)')), DropGeometryTable('none') > ''"
+    with unpacked("clean", release=FORMAT_6) as folder:
+        (folder / "clean").rename(folder / "data")
+        with Server(PROGRAM, "--set", "archive_directory=", data=folder, locale=None) as server:
+            old = server.connect()
+            assert sqlstate(old, call) == "0A000"
+            old.query("BEGIN; ALTER EXTENSION postgis UPDATE; ROLLBACK")
+            assert sqlstate(old, call) == "0A000"
+            for _ in range(2):
+                old.query("ALTER EXTENSION postgis UPDATE")
+            assert rows(old, call) == [["2", "t"]]
+            old.query("CREATE VIEW hull AS SELECT ST_ConcaveHull('POINT(1 2)', 1)")
+            old.query("CREATE DATABASE restored TEMPLATE template0")
+            dump = run("pg_dump", *at(server), "--schema-only", "postgres").stdout
+            run("psql", "-Xq", "-v", "ON_ERROR_STOP=1", *at(server), "restored", text=dump)
+            assert rows(server.connect(database="restored"), members) == rows(old, members)
+
+
 def passes_its_own_check(release):
     with stored_ports(release):
         done = subprocess.run([sys.executable, release / "check.py", PROGRAM], capture_output=True, text=True,
@@ -318,6 +339,6 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
         an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
-        an_upgrade_fills_pg_shdepend,
+        an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)

@@ -260,14 +260,36 @@ static Status add_dictionary(const Members *m, const ExtensionDictionary *d)
         TRY(add(&m, &x->list[i]));                                                                                     \
     }
 
+static Status add_functions(const Members *m, bool of_supplement)
+{
+    for (uint32_t i = 0; i < m->x->n_functions; i++) {
+        const FnRow *fn = &m->x->functions[i];
+        if (extension_supplements(fn->oid) == of_supplement) {
+            TRY(add_function(m, fn));
+        }
+    }
+    for (uint32_t i = 0; i < m->x->n_aggregates; i++) {
+        const AggRow *agg = &m->x->aggregates[i];
+        if (extension_supplements(agg->fn) == of_supplement) {
+            TRY(add_aggregate(m, agg));
+        }
+    }
+    return ST_OK;
+}
+
+Status catalog_add_extension_supplement(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema)
+{
+    ASSERT(x->supplement != NULL);
+    return add_functions(&(Members){cx, v, x, oid, schema}, true);
+}
+
 Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema)
 {
     const Members m = {cx, v, x, oid, schema};
     for (uint32_t i = 0; i < x->n_types; i += 2) {
         TRY(add_type(&m, &x->types[i]));
     }
-    ADD_EACH(functions, add_function)
-    ADD_EACH(aggregates, add_aggregate)
+    TRY(add_functions(&m, false));
     ADD_EACH(operators, add_operator)
     ADD_EACH(casts, add_cast)
     for (const IndexMethod *const *method = v->catalog->methods; *method != NULL; method++) {

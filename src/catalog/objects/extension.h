@@ -14,6 +14,9 @@
  */
 STATUS catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema);
 
+/* Does the same for the functions of x->supplement, which catalog_add_extension_members leaves out. */
+STATUS catalog_add_extension_supplement(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema);
+
 /*
  * Marks the table as a configuration table of the extension, whose rows pg_dump saves. `condition` is the WHERE clause
  * that selects them. If condition.p is NULL, the mark is removed instead.

@@ -14,6 +14,7 @@ typedef struct ExtensionRow {
     Oid oid; /* 0: it is to be inserted */
     Oid owner, schema;
     bool is_relocatable;
+    bool adds_supplement; /* writing the row also adds the functions of a built-in extension's supplement */
     Str name, version, comment;
     Oid *required;
     uint32_t n_required;
@@ -33,6 +34,9 @@ STATUS step_extension_row(Ddl *d);
 /* Runs the script for `version` (see extension_script) as `role`, with the row's schema and prerequisites. */
 STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
                             const char *from);
+
+/* Runs the script of a built-in extension's supplement in the same way. */
+STATUS extension_run_supplement(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role);
 
 /* Creates the schema that a control file asks for, as the current role. */
 STATUS extension_create_schema(Ddl *d, const char *name);

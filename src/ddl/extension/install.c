@@ -3,6 +3,7 @@
  *
  * Both walk a path of versions. For each they find the prerequisites, write the row of pg_extension and run the script.
  */
+#include "catalog/objects/routine.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
 #include "os/thread.h"
@@ -161,6 +162,32 @@ static Status apply_updates(Install *x, NameList path)
     return ST_OK;
 }
 
+/* Sets *out if the database lacks the extension's supplement, and all nodes know it. */
+static Status needs_supplement(const Install *x, bool *out)
+{
+    const ExtensionSupplement *s = x->control.built_in != NULL ? x->control.built_in->supplement : NULL;
+    const FnRow *first = NULL;
+    *out = false;
+    if (s != NULL && catalog_active_format(x->d->v->catalog) >= s->format) {
+        TRY(catalog_routine(x->d->cx, x->d->v, s->functions[0], &first));
+        *out = first == NULL;
+    }
+    return ST_OK;
+}
+
+static Status apply_supplement(Install *x, const char *verb)
+{
+    Oid role = 0;
+    TRY(choose_role(x->d, &x->control, verb, &role));
+    TRY(find_prerequisites(x, x->control.requires));
+    x->row.version = str_from(x->control.default_version);
+    x->row.is_relocatable = x->control.is_relocatable;
+    x->row.adds_supplement = true;
+    TRY(extension_write_row(x->d, &x->row));
+    x->row.adds_supplement = false;
+    return extension_run_supplement(x->d, &x->control, &x->row, role);
+}
+
 /* `given.p` NULL stands for the default version. */
 static Status choose_version(Ddl *d, const ExtensionControl *c, Str given, const char **out_version)
 {
@@ -208,6 +235,7 @@ static Status create(Install *x, Str given_version)
     ExtensionVersions versions;
     ExtensionControl first;
     NameList path;
+    bool is_incomplete = false;
     TRY(choose_version(d, &x->control, given_version, &version));
     TRY(extension_versions(d->cx, &x->control, &versions));
     TRY(extension_install_path(d->cx, &versions, version, &path));
@@ -222,7 +250,9 @@ static Status create(Install *x, Str given_version)
                             .comment = str_from(first.comment != NULL ? first.comment : "")};
     TRY(choose_schema(x, &first));
     TRY(apply_version(x, NULL, path.v[0]));
-    return apply_updates(x, path);
+    TRY(apply_updates(x, path));
+    TRY(needs_supplement(x, &is_incomplete));
+    return is_incomplete ? apply_supplement(x, "create") : ST_OK;
 }
 
 /* out_value->p is NULL if the option is not given. */
@@ -286,15 +316,23 @@ Status ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q)
     NameList path;
     CatRow row;
     Str given;
+    bool is_incomplete = false;
     if (d->v->creating_extension != 0) {
         return ddl_unsupported(d, -1, "nested ALTER EXTENSION");
     }
     TRY(extension_open(d, q->name, LOCK_EXCLUSIVE, &row));
+    x.row = (ExtensionRow){.oid = cat_get_oid(&row.values[pg_extension_oid]),
+                           .schema = cat_get_oid(&row.values[pg_extension_extnamespace]),
+                           .name = q->name};
     const Str stored = cat_get_str(&row.values[pg_extension_extversion]);
     const char *installed = ddl_text(d, "%.*s", (int)stored.len, stored.p);
     TRY(installed != NULL ? extension_find_control(d, q->name, &x.control) : ST_OUT_OF_MEMORY);
     TRY(option_named(d, &q->options, "new_version", &given));
     TRY(choose_version(d, &x.control, given, &version));
+    TRY(needs_supplement(&x, &is_incomplete));
+    if (is_incomplete) {
+        return apply_supplement(&x, "update");
+    }
     if (strcmp(version, installed) == 0) {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "version \"%s\" of extension \"%s\" is already installed", version,
                        q->name.p);
@@ -307,8 +345,5 @@ Status ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q)
                         "extension \"%s\" has no update path from version \"%s\" to version \"%s\"", q->name.p,
                         installed, version);
     }
-    x.row = (ExtensionRow){.oid = cat_get_oid(&row.values[pg_extension_oid]),
-                           .schema = cat_get_oid(&row.values[pg_extension_extnamespace]),
-                           .name = q->name};
     return apply_updates(&x, path);
 }

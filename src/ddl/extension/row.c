@@ -15,6 +15,8 @@ typedef struct Configuration {
     Str tables, conditions;
 } Configuration;
 
+enum { ROW_IS_RELOCATABLE = 1, ROW_ADDS_SUPPLEMENT = 2 }; /* on the tape */
+
 static HeapValue array_or_null(Str bytes)
 {
     return bytes.len > 0 ? cat_str(bytes) : heap_null();
@@ -22,7 +24,9 @@ static HeapValue array_or_null(Str bytes)
 
 static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
 {
-    uint32_t numbers[] = {io->oid, io->owner, io->schema, io->is_relocatable};
+    const uint32_t flags =
+        (io->is_relocatable ? ROW_IS_RELOCATABLE : 0U) | (io->adds_supplement ? ROW_ADDS_SUPPLEMENT : 0U);
+    uint32_t numbers[] = {io->oid, io->owner, io->schema, flags};
     Str required = {(const char *)io->required, io->n_required * sizeof *io->required};
     Str *const texts[] = {
         &io->name, &io->version, &io->comment, &io_configuration->tables, &io_configuration->conditions, &required};
@@ -36,7 +40,8 @@ static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
     *io = (ExtensionRow){.oid = numbers[0],
                          .owner = numbers[1],
                          .schema = numbers[2],
-                         .is_relocatable = numbers[3] != 0,
+                         .is_relocatable = (numbers[3] & ROW_IS_RELOCATABLE) != 0,
+                         .adds_supplement = (numbers[3] & ROW_ADDS_SUPPLEMENT) != 0,
                          .name = io->name,
                          .version = io->version,
                          .comment = io->comment,
@@ -92,6 +97,9 @@ static Status update_row(Ddl *d, const ExtensionRow *x, const Configuration *con
 static Status write_here(Ddl *d, ExtensionRow *io, const Configuration *configuration)
 {
     TRY(io->oid == 0 ? insert_row(d, io) : update_row(d, io, configuration));
+    if (io->adds_supplement) {
+        TRY(catalog_add_extension_supplement(d->cx, d->v, extension_named(io->name), io->oid, io->schema));
+    }
     for (uint32_t i = 0; i < io->n_required; i++) {
         TRY(object_depend(d, (CatAddress){CLASS_EXTENSION, io->oid, 0},
                           (CatAddress){CLASS_EXTENSION, io->required[i], 0}));

@@ -122,12 +122,9 @@ static Status prepare_and_run(Ddl *d, const ExtensionControl *control, const Ext
     return text->failed || path->failed ? ctx_nomem(d->cx, text->len) : script_run(d->s, script);
 }
 
-Status extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
-                            const char *from)
+static Status run_file(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role, ExtensionScript file)
 {
-    ExtensionScript file;
     StrBuf text, path;
-    TRY(extension_script(d->cx, control, from, row->version.p, &file));
     Script script = {.file = file.file, .text = file.text, .extension = row->oid, .role = role};
     strbuf_init(&text, d->cx->budget);
     strbuf_init(&path, d->cx->budget);
@@ -135,6 +132,22 @@ Status extension_run_script(Ddl *d, const ExtensionControl *control, const Exten
     strbuf_done(&text);
     strbuf_done(&path);
     return st;
+}
+
+Status extension_run_script(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role,
+                            const char *from)
+{
+    ExtensionScript file;
+    TRY(extension_script(d->cx, control, from, row->version.p, &file));
+    return run_file(d, control, row, role, file);
+}
+
+Status extension_run_supplement(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role)
+{
+    ExtensionScript file;
+    TRY(extension_script(d->cx, control, NULL, row->version.p, &file));
+    file.text = str_from(control->built_in->supplement->script);
+    return run_file(d, control, row, role, file);
 }
 
 Status extension_create_schema(Ddl *d, const char *name)

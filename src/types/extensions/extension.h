@@ -71,6 +71,17 @@ typedef struct ExtensionLibraries {
     Status (*hash_versions)(Error *err, uint64_t *io_hash); /* the hash is stored; `err` may be NULL */
 } ExtensionLibraries;
 
+/*
+ * The objects that a later format has added to a released extension. CREATE EXTENSION makes them once that format is
+ * active, and ALTER EXTENSION ... UPDATE adds them to a database that lacks them. The version stays the same.
+ */
+typedef struct ExtensionSupplement {
+    uint8_t format;
+    const Oid *functions; /* rows of the extension's list; a database has either all of them or none */
+    uint32_t n_functions;
+    const char *script;
+} ExtensionSupplement;
+
 typedef struct Extension {
     const char *name, *version, *comment;
     bool is_trusted;                         /* CREATE on the database is enough to create it */
@@ -84,6 +95,7 @@ typedef struct Extension {
     const char *schema;                      /* its default one, from which it cannot be moved; NULL = relocatable */
     const char *requires;                    /* as in a control file; NULL = nothing */
     const char *script;                      /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
+    const ExtensionSupplement *supplement;   /* NULL = none */
     const char *omitted;                     /* for extension_omitting: a pattern of FNM_EXTMATCH; NULL = none */
     const ExtensionDictionary *dictionary;   /* NULL = none */
     const ExtensionLibraries *libraries;     /* NULL = none */
@@ -116,6 +128,8 @@ Oid extension_function_named(const char *name);
 /* Returns the extension that has a function of this name in PostgreSQL but not here, such as an index's support
  * function, or NULL. */
 const Extension *extension_omitting(const char *function);
+/* Returns whether the function belongs to the supplement of its extension. */
+bool extension_supplements(Oid function);
 /* Returns the operator class with this OID if it belongs to an extension, and otherwise NULL. */
 const ExtensionClass *extension_class(Oid opclass);
 /* Returns the provider's security label on the function, or NULL. An extension's kernels get data of their database

@@ -71,6 +71,17 @@ const Extension *extension_omitting(const char *function)
     return NULL;
 }
 
+bool extension_supplements(Oid function)
+{
+    const ExtensionSupplement *s = extension_of(function)->supplement;
+    for (uint32_t i = 0; s != NULL && i < s->n_functions; i++) {
+        if (s->functions[i] == function) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int compare_labels(const void *first, const void *second)
 {
     const ExtensionLabel *a = first, *b = second;

@@ -10,6 +10,26 @@ def damaged_wkt(rng):
     return "'" + text[:at] + rng.choice(("", "(", ")", ",")) + text[at + 1:] + "'"
 
 
+def device_geojson(rng):
+    """Well nested, because PostGIS 3.3 crashes on some other nestings."""
+    def array(items):
+        return f"[{rng.choice((',', ' , ', ',/* */')).join(items)}{rng.choice(('', '', ',')) if items else ''}]"
+
+    def nest(depth):
+        odd = ("null", "true", '"7.5"', '"2025-03-01T08:00:00Z"', "{}", "[1]", "1e2", "-0.25", "NaN", "3.")
+        if depth == 0:
+            length = rng.choice((2, 3, 4) * 9 + (() if "POLYGON" in kind else (0, 1)))
+            return array([rng.choice((*odd, *"0123456789")) for _ in range(length)])
+        return array([nest(depth - 1) for _ in range(rng.choice((0, 1, 2, 4)))])
+
+    kind, depth = rng.choice(list(zip(calls.SIMPLE + calls.MULTI, (0, 1, 2, 1, 2, 3))))
+    name = rng.choice(("EPSG:3857", "urn:ogc:def:crs:EPSG:6.9:25832", "urn:ogc:def:crs:OGC:1.3:CRS84", "esri:54009"))
+    members = [f'"Type":"{kind}"', f'"coordinates":{nest(depth)}', '"bbox":[1,2]',
+               rng.choice(('"crs":null', f'"crs":{{"type":"name","properties":{{"name":"{name}"}}}}'))]
+    rng.shuffle(members)
+    return f"'{{{','.join(members)}}}'::text"
+
+
 GENERATORS = {
     "double": lambda rng: f"'{rng.uniform(-9, 9):.{rng.randint(0, 17)}f}e{rng.randint(-12, 15)}'::float8",
     "digits": lambda rng: str(rng.randint(0, 15)),
@@ -20,7 +40,7 @@ GENERATORS = {
     # PostGIS leaves the heights of a polygon's holes out of its box.
     "placed": lambda rng: rng.choice((calls.geometries(calls.SIMPLE + calls.MULTI, ("",), 0, 3857),
                                       calls.geometries(calls.SIMPLE[:2] + calls.MULTI[:2], ("Z",), 0, 3857)))(rng),
-    "damaged": damaged_wkt,
+    "damaged": damaged_wkt, "device": device_geojson,
 }
 TEMPLATES = [
     "{any}", "{geog}", "array[{any}, {any}]", "{damaged}::geometry", "{any}::geometry({modifier})",
@@ -34,6 +54,7 @@ TEMPLATES = [
     "ST_AsGeoJSON({any})", "ST_AsGeoJSON({placed}, {digits}, {options})", "ST_AsGeoJSON({geog})", "{any}::json",
     "{placed}::jsonb", "to_json({any})", "to_jsonb({geog})", "ST_GeomFromGeoJSON(ST_AsGeoJSON({any}))",
     "ST_GeomFromGeoJSON({placed}::json::jsonb)", "ST_AsGeoJSON({any})::geometry",
+    "ST_AsEWKT(ST_GeomFromGeoJSON({device}))",
     "select ST_AsGeoJSON(t, 'g', {digits}, {bool}) from (select {geom} f, {any} g, {real} \"a\"\"\", null n) t",
     "ST_AsTWKB({any})", "ST_AsTWKB({placed})", "ST_AsTWKB({any}, {digits} % 9, 1, 2, {bool}, {bool})",
     "ST_AsGML({any})", "ST_AsGML(2, {placed}, {digits}, {options}, '')", "ST_AsGML(3, {geog})",

@@ -184,7 +184,7 @@ def geopandas_frames(db):
 
 
 def a_database_moves_in_and_back():
-    x = Move("create extension postgis")
+    x = Move("create extension postgis_topology cascade; create extension postgis_tiger_geocoder cascade")
     load_shapefiles(Database(oracle.HOST, oracle.PORT, x.name, "/"))
     x.there.query("""
         insert into spatial_ref_sys (srid, proj4text) values (990000, '+proj=eqc +lon_0=11 +datum=WGS84');

@@ -7,7 +7,7 @@
 #include "types/agg/agg_int.h"
 #include "types/extensions/postgis/geometry.h"
 
-/* Returns the definition of st_extent, st_3dextent, st_collect, st_makeline or st_union, or NULL for another name. */
+/* Returns the definition of an aggregate of shapes/functions.def, or NULL for another name. */
 const AggDef *shapes_aggregate(const char *name);
 
 /* Returns the definition of st_asmvt, or NULL for another name. */
@@ -16,6 +16,9 @@ const AggDef *tiles_aggregate(const char *name);
 /* Computes the union of n > 0 geometries with one SRID, and makes it the call's result. */
 STATUS geos_give_union(RowCall *r, const Geom *all, uint32_t n);
 
-extern const AggDef CLUSTER_DBSCAN;
+/* Makes the call's result the collection of the polygons that the lines of n > 0 geometries with one SRID enclose. */
+STATUS geos_give_polygons(RowCall *r, const Geom *all, uint32_t n);
+
+extern const AggDef CLUSTER_DBSCAN, CLUSTER_KMEANS;
 
 #endif

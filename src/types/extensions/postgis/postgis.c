@@ -55,6 +55,7 @@ static const AggRow aggregates[] = {
     AGGREGATE_ROW(382),
     AGGREGATE_ROW(383),
     AGGREGATE_ROW(384),
+    AGGREGATE_ROW(385),
 
     /* tiles/ */
     AGGREGATE_ROW(752),
@@ -72,7 +73,13 @@ static const SrfDef srfs[] = {
 
 static const AggDef *find_aggregate(const char *name)
 {
-    const AggDef *def = strcmp(name, CLUSTER_DBSCAN.name) == 0 ? &CLUSTER_DBSCAN : shapes_aggregate(name);
+    static const AggDef *const windows[] = {&CLUSTER_DBSCAN, &CLUSTER_KMEANS};
+    for (size_t i = 0; i < ARRAY_LEN(windows); i++) {
+        if (strcmp(name, windows[i]->name) == 0) {
+            return windows[i];
+        }
+    }
+    const AggDef *def = shapes_aggregate(name);
     return def != NULL ? def : tiles_aggregate(name);
 }
 
@@ -137,12 +144,27 @@ static const char script[] =
 #include "types/extensions/postgis/formats/script.def"
     ;
 
+static const Oid functions_of_format_7[] = {
+    FUNCTION_OID(297), FUNCTION_OID(298), FUNCTION_OID(299), FUNCTION_OID(300), FUNCTION_OID(385), FUNCTION_OID(437),
+    FUNCTION_OID(438), FUNCTION_OID(439), FUNCTION_OID(440), FUNCTION_OID(594), FUNCTION_OID(595), FUNCTION_OID(596),
+    FUNCTION_OID(597), FUNCTION_OID(598), FUNCTION_OID(599), FUNCTION_OID(600), FUNCTION_OID(601)};
+
+static const char script_of_format_7[] =
+#include "types/extensions/postgis/formats/supplement.def"
+    ;
+
+static const ExtensionSupplement supplement = {.format = 7,
+                                               .functions = functions_of_format_7,
+                                               .n_functions = ARRAY_LEN(functions_of_format_7),
+                                               .script = script_of_format_7};
+
 const Extension postgis_extension = {
     .name = "postgis",
     .version = "3.3.2",
     .comment = "spatial types and functions: geometry and geography",
     .format = 6,
     .script = script,
+    .supplement = &supplement,
     .omitted = "@(?(_)@(st|postgis)_*|@(geometry|geography|pgis|gserialized|gidx|box2df)_*|geo*_brin_inclusion_*|"
                "@(contains|is_contained)_2d|overlaps_@(2d|nd|geog)|box3dtobox|equals|get_proj4_from_srid|"
                "dropgeometrytable|populate_geometry_columns|addauth|checkauth?(trigger)|gettransactionid|lockrow|"

@@ -1,166 +1,12 @@
 /*
- * types/extensions/postgis/formats/geojson.c: GeoJSON (RFC 7946), with the member "crs" of its earlier version.
+ * types/extensions/postgis/formats/geojson.c: writes GeoJSON (RFC 7946), with the member "crs" of its earlier version.
  */
 #include "base/minmax.h"
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/library/library.h"
 #include "types/json/json.h"
 
-/* ---- reading: all vertices get a z, which is dropped at the end if none had one ---- */
-
-typedef struct JsonReader {
-    RowCall *r;
-    bool has_z;
-} JsonReader;
-
-static Status invalid(const JsonReader *j, const char *why)
-{
-    return err_set(j->r->cx->err, ST_INVALID_TEXT_REPRESENTATION, "invalid GeoJSON: %s", why);
-}
-
-/* Finds the value of a member of a JSON object. It is empty if `object` is no object, or lacks the member. */
-static Status find_member(const JsonReader *j, Str object, Str name, Str *out)
-{
-    *out = (Str){0};
-    if (json_first(object) == '{') {
-        TRY(json_member(j->r->cx, object, &name, 0, out));
-    }
-    if (out->p == NULL) {
-        *out = STR_LIT("");
-    }
-    return ST_OK;
-}
-
-/* Programs also send numbers as strings. */
-static Status read_position(JsonReader *j, Str *io_text, Geom *io)
-{
-    double v[4] = {0};
-    size_t n = 0;
-    bool is_well = take_text(io_text, "[");
-    for (; is_well && !take_text(io_text, "]"); n++) {
-        is_well = n == 0 || take_text(io_text, ",");
-        const bool is_quoted = take_text(io_text, "\"");
-        is_well = is_well && take_number(io_text, &v[MIN(n, 3)]) && (!is_quoted || take_text(io_text, "\""));
-        TRY(ctx_work(j->r->cx, WORK_NODE));
-    }
-    if (!is_well || n == 1) {
-        return invalid(j, "a position must be an array of at least two numbers");
-    }
-    if (n == 0) {
-        return ST_OK;
-    }
-    if ((io->n & (io->n - 1)) == 0) {
-        TRY(geom_reserve(j->r, io, io->n > 0 ? 2 * (size_t)io->n : 1));
-    }
-    j->has_z |= n > 2;
-    geom_add_vertex(io, (Vertex){v[0], v[1], v[2], 0});
-    return ST_OK;
-}
-
-static Status read_coordinates(JsonReader *j, Str *io_text, unsigned depth, Geom *io)
-{
-    if (io->kind == GEOM_POINT) {
-        return read_position(j, io_text, io);
-    }
-    if (!take_text(io_text, "[")) {
-        return invalid(j, "\"coordinates\" must be arrays, nested as the type requires");
-    }
-    for (; !take_text(io_text, "]"); (void)take_text(io_text, ",")) {
-        Geom *part;
-        if (io->kind == GEOM_LINE) {
-            TRY(read_position(j, io_text, io));
-            continue;
-        }
-        TRY(geom_next_part(j->r, io, depth + 1, &part));
-        TRY(read_coordinates(j, io_text, depth + 1, part));
-        io->n -= io->kind == GEOM_POLYGON && part->n == 0;
-    }
-    return ST_OK;
-}
-
-static Status read_object(JsonReader *j, Str text, unsigned depth, Geom *io);
-
-typedef struct JsonParts {
-    JsonReader *j;
-    Geom *whole;
-    unsigned depth;
-    Status status;
-} JsonParts;
-
-static void read_part(void *arg, const JsonMember *m)
-{
-    JsonParts *p = arg;
-    Geom *part = NULL;
-    if (p->status == ST_OK && (p->status = geom_next_part(p->j->r, p->whole, p->depth, &part)) == ST_OK) {
-        p->status = read_object(p->j, m->value, p->depth, part);
-    }
-}
-
-static Status read_object(JsonReader *j, Str text, unsigned depth, Geom *io)
-{
-    Str type, body;
-    unsigned kind = GEOM_ANY;
-    TRY(find_member(j, text, STR_LIT("type"), &type));
-    if (!take_text(&type, "\"") || take_kind(&type, NULL, &kind) != ST_OK || kind == GEOM_ANY ||
-        !take_text(&type, "\"")) {
-        return invalid(j, "\"type\" must name a geometry, such as Point; of a Feature, pass the member \"geometry\"");
-    }
-    io->kind = (uint8_t)kind;
-    TRY(find_member(j, text, str_from(kind == GEOM_COLLECTION ? "geometries" : "coordinates"), &body));
-    if (kind != GEOM_COLLECTION) {
-        return read_coordinates(j, &body, depth, io);
-    }
-    if (json_first(body) != '[') {
-        return invalid(j, "\"geometries\" must be an array");
-    }
-    JsonParts parts = {j, io, depth + 1, ST_OK};
-    TRY(json_members(j->r->cx, body, read_part, &parts));
-    return parts.status;
-}
-
-static Status read_crs(const JsonReader *j, Str text, Geom *io)
-{
-    double code = 0;
-    TRY(find_member(j, text, STR_LIT("crs"), &text));
-    TRY(find_member(j, text, STR_LIT("properties"), &text));
-    TRY(find_member(j, text, STR_LIT("name"), &text));
-    if (text.len == 0) {
-        return ST_OK;
-    }
-    if (take_text(&text, "\"EPSG:") || take_text(&text, "\"ESRI:") || take_text(&text, "\"urn:ogc:def:crs:EPSG::")) {
-        (void)take_number(&text, &code);
-    }
-    return geom_set_srid(j->r->cx, io, fabs(code) <= SRID_MAX ? (int64_t)code : SRID_UNKNOWN);
-}
-
-static Status read_with_srid(RowCall *r, Str text, int32_t without_crs, Geom *out)
-{
-    JsonReader j = {.r = r};
-    *out = (Geom){.dims = GEOM_Z, .srid = without_crs};
-    TRY(json_check(r->cx, text));
-    TRY(read_object(&j, text, 1, out));
-    TRY(read_crs(&j, text, out));
-    return j.has_z ? ST_OK : geom_map(r, out, 0, NULL, NULL);
-}
-
-Status geojson_read(RowCall *r, Str text, Geom *out)
-{
-    return read_with_srid(r, text, SRID_UNKNOWN, out);
-}
-
-ROW_FN(from_geojson)
-{
-    Geom g;
-    TRY(type_out(r->fx, &r->fx->call->args[0], r->args[0], &r->text));
-    if (r->text.failed) {
-        return ctx_nomem(r->cx, r->text.len);
-    }
-    TRY(read_with_srid(r, strbuf_str(&r->text), SRID_WGS84, &g));
-    strbuf_reset(&r->text);
-    return geom_give(r, &g);
-}
-
-/* ---- writing ---- */
+/* ---- geometries ---- */
 
 enum { WITH_BOX = 1, WITH_CRS = 2, WITH_URN = 4, WITH_UNUSUAL_CRS = 8, DECIMALS_OF_JSON = 9 };
 
@@ -358,6 +204,5 @@ ROW_FN(row_as_geojson)
     return row_give(r, STR_LIT("}}"));
 }
 
-KERNEL_LIST(gis_geojson_kernels, K("gis_from_geojson", k_from_geojson), K("gis_as_geojson", k_as_geojson),
-            K("gis_cast_to_json", k_cast_to_json),
+KERNEL_LIST(gis_geojson_kernels, K("gis_as_geojson", k_as_geojson), K("gis_cast_to_json", k_cast_to_json),
             K("gis_row_as_geojson", k_row_as_geojson, FN_READS_SETTINGS | FN_READS_CATALOG))

@@ -1,16 +1,30 @@
 /*
  * types/extensions/postgis/library/buffer.c: ST_Buffer.
  */
-#include "types/extensions/postgis/library/library_int.h"
+#include "types/extensions/postgis/library/buffer.h"
 
 enum { QUARTER_SEGMENTS_MAX = 100000 };
 enum { SIDE_BOTH, SIDE_LEFT, SIDE_RIGHT };
 
-typedef struct Buffer {
-    Geom geom;
-    double radius, quarter_segments, mitre_limit;
-    int cap, join, side;
-} Buffer;
+Buffer buffer_of_radius(double radius)
+{
+    return (Buffer){.radius = radius,
+                    .quarter_segments = 8,
+                    .mitre_limit = 5,
+                    .cap = GEOSBUF_CAP_ROUND,
+                    .join = GEOSBUF_JOIN_ROUND};
+}
+
+Status buffer_check(RowCall *r, Buffer *io)
+{
+    TRY(geos_number(r->cx, "the radius of a buffer", &io->radius));
+    TRY(geos_number(r->cx, "mitre_limit", &io->mitre_limit));
+    if (fabs(io->quarter_segments) > QUARTER_SEGMENTS_MAX) {
+        return err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a quarter circle can have at most %d segments",
+                       QUARTER_SEGMENTS_MAX);
+    }
+    return ST_OK;
+}
 
 static bool read_number(RowCall *r, Str text, double *out)
 {
@@ -22,7 +36,7 @@ static bool read_number(RowCall *r, Str text, double *out)
     return false;
 }
 
-static bool read_option(RowCall *r, Str name, Str value, Buffer *io)
+bool buffer_read_option(RowCall *r, Str name, Str value, Buffer *io)
 {
     static const int caps[] = {0, GEOSBUF_CAP_ROUND, GEOSBUF_CAP_FLAT, GEOSBUF_CAP_FLAT, GEOSBUF_CAP_SQUARE};
     static const int joins[] = {0, GEOSBUF_JOIN_ROUND, GEOSBUF_JOIN_MITRE, GEOSBUF_JOIN_MITRE, GEOSBUF_JOIN_BEVEL};
@@ -49,7 +63,7 @@ static Status read_style(RowCall *r, Buffer *io)
         return ST_OK;
     }
     for (Str options = row_str(r, 2), name, value; option_next(&options, &name, &value);) {
-        if (!read_option(r, name, value, io)) {
+        if (!buffer_read_option(r, name, value, io)) {
             return option_invalid(r->cx, name, value,
                                   "quad_segs=N, endcap=round|flat|square, join=round|mitre|bevel, mitre_limit=N and "
                                   "side=both|left|right");
@@ -80,22 +94,13 @@ static Status widen(Geos *g, void *buffer)
 
 ROW_FN(buffer)
 {
-    Buffer b = {.radius = row_f64(r, 1),
-                .quarter_segments = 8,
-                .mitre_limit = 5,
-                .cap = GEOSBUF_CAP_ROUND,
-                .join = GEOSBUF_JOIN_ROUND};
+    Buffer b = buffer_of_radius(row_f64(r, 1));
     const char *plane = NULL;
     TRY(shape_arg(r, 0, &b.geom));
     if (r->n_args > 2) {
         TRY(read_style(r, &b));
     }
-    TRY(geos_number(r->cx, "the radius of a buffer", &b.radius));
-    TRY(geos_number(r->cx, "mitre_limit", &b.mitre_limit));
-    if (fabs(b.quarter_segments) > QUARTER_SEGMENTS_MAX) {
-        return err_set(r->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a quarter circle can have at most %d segments",
-                       QUARTER_SEGMENTS_MAX);
-    }
+    TRY(buffer_check(r, &b));
     if (geom_vertex_count(&b.geom) == 0) {
         return geom_give(r, &(Geom){.kind = GEOM_POLYGON, .srid = b.geom.srid});
     }

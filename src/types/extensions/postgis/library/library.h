@@ -40,6 +40,12 @@ STATUS geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str
 /* Makes a polygon, or a multipolygon of valid polygons, valid. The coordinates are integers, before and after. */
 STATUS geos_repair_on_grid(RowCall *r, const Geom *g, Geom *out);
 
+/* Computes the centroid of a geometry that is not empty. `out` may be `g`. */
+STATUS geos_centroid(RowCall *r, const Geom *g, Geom *out);
+
+/* Replaces *io by a multiline of the curves that run at this distance to the left of its lines, without Z and M. */
+STATUS geos_offset_lines(RowCall *r, Geom *io, double distance);
+
 /* ---- reference systems. WGS 84 needs neither the table nor the plug-in. ---- */
 
 /*

@@ -74,7 +74,7 @@ static Status extent_final(FnCtx *fx, const AggCall *c, const void *state, Arena
     return heap_str(heap, (const char *)&box, GEOM_BOX_BYTES, out) ? ST_OK : ctx_nomem(fx->cx, GEOM_BOX_BYTES);
 }
 
-/* ---- ST_Collect, ST_MakeLine and ST_Union. The state is the stored values, each after its length. ---- */
+/* ---- ST_Collect and the like. The state is the stored values, each after its length. ---- */
 
 static Status list_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
                           uint32_t row)
@@ -143,6 +143,7 @@ const AggDef *shapes_aggregate(const char *name)
     static const AggDef extents[] = {{"st_extent", EXTENT, .exact = true}, {"st_3dextent", EXTENT, .exact = true}};
     static const ListAggregate lists[] = {{{"st_collect", OF_LIST}, shape_give_collection},
                                           {{"st_makeline", OF_LIST}, shape_give_line},
+                                          {{"st_polygonize", OF_LIST}, geos_give_polygons},
                                           {{"st_union", OF_LIST, .what = W_UNION}, geos_give_union}};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         if (strcmp(lists[i].def.name, name) == 0) {

@@ -63,6 +63,16 @@ ROW_FN(multi)
     return g.kind > GEOM_POLYGON ? row_give(r, row_str(r, 0)) : shape_give_collection(r, &g, g.n > 0);
 }
 
+ROW_FN(force_collection)
+{
+    Geom given;
+    TRY(geom_arg(r, 0, &given));
+    Geom g = geom_like(&given, GEOM_COLLECTION);
+    g.parts = given.kind > GEOM_POLYGON ? given.parts : &given;
+    g.n = given.kind > GEOM_POLYGON ? given.n : 1;
+    return geom_give(r, &g);
+}
+
 /* ---- lines ---- */
 
 static bool joins_line(const Geom *g)
@@ -134,6 +144,26 @@ ROW_FN(add_point)
     return geom_give(r, &line);
 }
 
+ROW_FN(remove_point)
+{
+    Geom from;
+    TRY(arg_of_kind(r, 0, GEOM_LINE, &from));
+    const uint32_t at = (uint32_t)row_i32(r, 1);
+    if (from.n <= path_vertices_min(PATH_LINE)) {
+        return GEOM_INVALID(r->cx, "a line must keep at least two points");
+    }
+    if (at >= from.n) {
+        return GEOM_INVALID(r->cx, "the position of the point must be between 0 and %u", from.n - 1);
+    }
+    Geom line = from;
+    line.n = at;
+    TRY(geom_reserve(r, &line, from.n - 1));
+    for (uint32_t i = at + 1; i < from.n; i++) {
+        geom_add_vertex(&line, geom_vertex(&from, i));
+    }
+    return geom_give(r, &line);
+}
+
 /* ---- polygons ---- */
 
 /* The shell may be followed by an array of holes, or by an SRID. */
@@ -197,6 +227,17 @@ ROW_FN(make_box2d)
     return box_give(r, &(GeomBox){{fmin(a.x, b.x), fmin(a.y, b.y)}, {fmax(a.x, b.x), fmax(a.y, b.y)}, SRID_UNKNOWN});
 }
 
+ROW_FN(make_box3d)
+{
+    Vertex a, b;
+    TRY(vertex_arg(r, 0, &a));
+    TRY(vertex_arg(r, 1, &b));
+    TRY(args_same_srid(r));
+    return box_give(r, &(GeomBox){{fmin(a.x, b.x), fmin(a.y, b.y), fmin(a.z, b.z)},
+                                  {fmax(a.x, b.x), fmax(a.y, b.y), fmax(a.z, b.z)},
+                                  stored_srid(row_str(r, 0))});
+}
+
 /* One distance serves all axes. */
 static double margin_arg(const RowCall *r, unsigned axis)
 {
@@ -242,4 +283,5 @@ ROW_FN(expand)
 KERNEL_LIST(gis_constructors_kernels, K("gis_collect", k_collect), K("gis_multi", k_multi),
             K("gis_make_line", k_make_line), K("gis_add_point", k_add_point), K("gis_make_polygon", k_make_polygon),
             K("gis_make_envelope", k_make_envelope), K("gis_envelope", k_envelope), K("gis_make_box2d", k_make_box2d),
-            K("gis_expand_box", k_expand_box), K("gis_expand", k_expand))
+            K("gis_expand_box", k_expand_box), K("gis_expand", k_expand), K("gis_make_box3d", k_make_box3d),
+            K("gis_force_collection", k_force_collection), K("gis_remove_point", k_remove_point))

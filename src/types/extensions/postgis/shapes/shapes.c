@@ -81,3 +81,24 @@ Status shape_give_changed(RowCall *r, unsigned roles, PathFn *change, void *arg)
     TRY(shape_walk(r, &g, roles, change, arg));
     return geom_give(r, &g);
 }
+
+Status parts_add(RowCall *r, PartList *io, const Geom *part)
+{
+    if (io->all.n == io->room) {
+        TRY(geom_reserve(r, &io->all, 2 * (size_t)io->room + 2));
+        io->room = 2 * io->room + 2;
+    }
+    io->all.parts[io->all.n++] = *part;
+    return ST_OK;
+}
+
+Status parts_add_leaves(RowCall *r, PartList *io, const Geom *g)
+{
+    if (g->kind <= GEOM_POLYGON) {
+        return parts_add(r, io, g);
+    }
+    for (uint32_t i = 0; i < g->n; i++) {
+        TRY(parts_add_leaves(r, io, &g->parts[i]));
+    }
+    return ST_OK;
+}

@@ -84,6 +84,14 @@ static inline Vertex vertex_between(Vertex a, Vertex b, double share)
                     a.m + (b.m - a.m) * share};
 }
 
+/* Appends a vertex as geom_add_vertex does, unless it equals the last one. */
+static inline void path_add_distinct(Geom *io, Vertex v)
+{
+    if (io->n == 0 || !vertex_equal(geom_vertex(io, io->n - 1), v)) {
+        geom_add_vertex(io, v);
+    }
+}
+
 /* Returns the kind of a collection whose parts all have this kind. */
 static inline GeomKind shape_multi_kind(unsigned kind)
 {
@@ -112,6 +120,18 @@ static inline uint32_t path_vertices_min(PathRole role)
 {
     return role == PATH_POINT ? 1 : role == PATH_LINE ? 2 : 4;
 }
+
+/* A collection that grows in r->arena. It begins with `all` empty and no room. */
+typedef struct PartList {
+    Geom all;
+    uint32_t room;
+} PartList;
+
+/* Appends a part. Its vertices and its own parts are not copied. */
+STATUS parts_add(RowCall *r, PartList *io, const Geom *part);
+
+/* Appends the points, lines and polygons of a geometry, however deep they are nested. */
+STATUS parts_add_leaves(RowCall *r, PartList *io, const Geom *g);
 
 /* ---- arrays and aggregates. The n geometries have one SRID, and all[0] must exist even if n is 0. ---- */
 

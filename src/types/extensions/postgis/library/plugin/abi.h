@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/extensions/postgis/library/geos_wrappers.h"
+
 enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
 
 /* The functions GEOSname_r that the engine calls. They catch all exceptions. */
@@ -30,7 +32,8 @@ enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
     F(Prepare) F(PreparedContains) F(PreparedContainsProperly) F(PreparedCovers) F(PreparedGeom_destroy) \
     F(PreparedIntersects) F(RelateBoundaryNodeRule) F(RelatePattern) F(SymDifference) F(SymDifferencePrec) \
     F(TopologyPreserveSimplify) F(Touches) F(UnaryUnion) F(UnaryUnionPrec) F(Union) F(UnionPrec) F(isEmpty) \
-    F(isSimple) F(isValidDetail) F(isValidReason) F(Buffer)
+    F(isSimple) F(isValidDetail) F(isValidReason) F(Buffer) \
+    F(ConcaveHullOfAny) F(EnclosedPolygons) F(Node) F(Normalized) F(OffsetCurve) F(Snap)
 /* clang-format on */
 
 /* Accounts for the memory of one thread's work in GEOS, and lets the engine stop that work. */
