@@ -24,6 +24,7 @@
 
 #include "base/testing/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/computed.h"
 #include "exec/parallel/final_groups.h"
 #include "exec/parallel/partial_groups.h"
 #include "types/agg/agg_batch.h"
@@ -479,11 +480,11 @@ static STATUS make_plain_group(AggregateState *s)
 Status aggregate_add_chunk(Op *op, const Chunk *in)
 {
     AggregateState *s = op->state;
-    uint32_t n = chunk_rows(in);
-    Status st = op_exprs_eval(&s->inputs, in, in->sel, n);
+    Status st = op_exprs_take(&s->inputs, op->child[0], &in);
     if (st != ST_OK) {
         return st;
     }
+    const uint32_t n = chunk_rows(in);
     if (!s->plain) {
         s->any_row = true;
         return collect_input(op, s->inputs.values, in->sel, n);
@@ -818,6 +819,9 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     *out_answer = EXEC_OUTPUT;
     st = st != ST_OK ? st : aggregate_next_groups(op, &s->out);
     op->out = s->out;
+    for (uint32_t i = 0; st == ST_OK && i < s->node->n_keys + s->node->n_calls; i++) {
+        op_note_computed(op, i);
+    }
     return st;
 }
 

@@ -10,6 +10,7 @@
 #include "base/testing/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/long_values/computed.h"
 #include "exec/long_values/outlet.h"
 #include "exec/order_check.h"
 #include "exec/parallel/gather.h"
@@ -408,7 +409,8 @@ Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpEx
     if (out->values == NULL) {
         return ctx_nomem(e->cx, exprs->n * sizeof *out->values);
     }
-    return expr_state_new(e->cx, exprs->program, &e->expr, capacity, op_arena(op), &out->state);
+    TRY(expr_state_new(e->cx, exprs->program, &e->expr, capacity, op_arena(op), &out->state));
+    return expr_bound_slices(out->state, op_threshold(op, EXPR_SLICE_BYTES_MAX));
 }
 
 /* What is the same for all rows, such as a setting, may have been changed for the row before. */
@@ -428,6 +430,15 @@ Status op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t 
     return expr_project(x->state, in, in == NULL ? NULL : sel, in == NULL ? 1 : n, x->values);
 }
 
+Status op_exprs_eval_slice(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n)
+{
+    if (x->state == NULL) {
+        return ST_OK;
+    }
+    begin_turn(x);
+    return expr_project_slice(x->state, in, sel, io_n, x->values);
+}
+
 Status op_exprs_eval_one(OpExprs *x, uint32_t i, const Chunk *in, const uint16_t *sel, uint32_t n)
 {
     if (i > 0) {
@@ -437,13 +448,13 @@ Status op_exprs_eval_one(OpExprs *x, uint32_t i, const Chunk *in, const uint16_t
     return expr_eval(x->state, in, sel, n, &x->values[0]);
 }
 
-/* out_sel NULL: all values, otherwise a condition. */
-static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
+/* out_sel NULL: all values, for which *io_n may be lowered to one slice; otherwise a condition. */
+static STATUS eval_first(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n, uint16_t *out_sel,
                          uint32_t *out_passed)
 {
     begin_turn(x);
-    return out_sel == NULL ? expr_project(x->state, in, sel, n, x->values)
-                           : expr_filter(x->state, in, sel, n, out_sel, out_passed);
+    return out_sel == NULL ? expr_project_slice(x->state, in, sel, io_n, x->values)
+                           : expr_filter(x->state, in, sel, *io_n, out_sel, out_passed);
 }
 
 /* Only what a value is to blame for goes away with its row, and only what has no effects may be evaluated again. */
@@ -458,19 +469,18 @@ static STATUS eval_before_error(OpExprs *x, const Chunk *in, const uint16_t *sel
 {
     Error *err = x->exec->cx->err;
     uint32_t good = 0;
-    uint32_t bad = *io_n;
-    Status st = eval_first(x, in, sel, bad, out_sel, out_passed);
+    Status st = eval_first(x, in, sel, io_n, out_sel, out_passed);
     if (st == ST_OK || !may_come_later(x, st)) {
         return st;
     }
-    while (bad - good > 1) {
-        uint32_t n = good + (bad - good) / 2;
+    for (uint32_t bad = *io_n; bad > good + 1;) {
+        const uint32_t n = *io_n = good + (bad - good) / 2;
         err_clear(err);
-        st = eval_first(x, in, sel, n, out_sel, out_passed);
-        if (st != ST_OK && !may_come_later(x, st)) {
+        st = eval_first(x, in, sel, io_n, out_sel, out_passed);
+        if (st == ST_OK ? *io_n < n : *io_n <= 1 || !may_come_later(x, st)) { /* A shorter slice ends before the error. */
             return st;
         }
-        *(st == ST_OK ? &good : &bad) = n;
+        *(st == ST_OK ? &good : &bad) = *io_n;
     }
     if (good == 0) {
         return st;
@@ -478,7 +488,7 @@ static STATUS eval_before_error(OpExprs *x, const Chunk *in, const uint16_t *sel
     err_clear(err);
     COUNT_PATH(error_put_off);
     *io_n = good;
-    return eval_first(x, in, sel, good, out_sel, out_passed);
+    return eval_first(x, in, sel, io_n, out_sel, out_passed);
 }
 
 Status op_exprs_project(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n)
@@ -497,6 +507,7 @@ void op_exprs_restart(OpExprs *x)
 {
     if (x->state != NULL) {
         expr_params_changed(x->state);
+        expr_forget_rest(x->state);
         exec_subplans_restart(x->exec, x->subplans_first, x->subplans_end);
     }
 }

@@ -154,7 +154,7 @@ struct Exec {
 /* An execution of a part of the plan on its own; pins NULL = none. */
 STATUS exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *root, ExecPinned *pins, Exec **out_exec);
 
-/* May its chunks hold references, or very long strings? Relaxed: see note_long_values in long_values/outlet.c. */
+/* May its chunks hold references, or very long strings? Relaxed: see exec_note_long_values in long_values/outlet.c. */
 static inline bool exec_met_long_values(const Exec *e)
 {
     return UNLIKELY(atomic_load_explicit(&e->plan->met_long_values, memory_order_relaxed));
@@ -255,7 +255,7 @@ STATUS op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t 
 /*
  * The same for the first rows only, *io_n of them, when a later one fails: they are to be given out, and the error is met when more is
  * asked for, which may never be. So the rows behind them must be evaluated next. `op_exprs_filter` sets out_sel (not sel) to the rows
- * for which the condition is true.
+ * for which the condition is true. `op_exprs_project` also stops at the end of a slice (long_values/computed.h).
  */
 STATUS op_exprs_project(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n);
 STATUS op_exprs_filter(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t *io_n, uint16_t *out_sel,

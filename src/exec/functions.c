@@ -11,6 +11,8 @@
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/long_values/computed.h"
+#include "exec/long_values/outlet.h"
 #include "exec/long_values/used_columns.h"
 #include "types/call_site.h"
 
@@ -310,14 +312,16 @@ static Status scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     FunctionScan *s = op->state;
     if (!op->node->u.functions.runs_once) {
         TRY(make_rows(op, s));
-        *out_answer = s->made->count > 0 ? EXEC_OUTPUT : EXEC_DONE;
-        return ST_OK;
+    } else {
+        if (s->kept == NULL) {
+            TRY(keep_all_rows(op, s));
+        }
+        TRY(rows_read(&s->reader, &op->out));
     }
-    if (s->kept == NULL) {
-        TRY(keep_all_rows(op, s));
+    *out_answer = op->out != NULL && op->out->count > 0 ? EXEC_OUTPUT : EXEC_DONE;
+    for (uint32_t i = 0; *out_answer == EXEC_OUTPUT && i < op->node->n_columns; i++) {
+        op_note_computed(op, i);
     }
-    TRY(rows_read(&s->reader, &op->out));
-    *out_answer = op->out != NULL ? EXEC_OUTPUT : EXEC_DONE;
     return ST_OK;
 }
 
@@ -409,7 +413,8 @@ static Status gather(Op *op, SetProject *s)
 {
     uint32_t first = op->node->left->n_columns;
     Chunk *rows = s->rows;
-    while (rows->count < rows->capacity && (rows->count == 0 || rows->count < op->wanted) && s->row < s->ready) {
+    while (rows->count < rows->capacity && s->row < s->ready &&
+           (rows->count == 0 || (rows->count < op->wanted && !chunk_owns_many_bytes(rows)))) {
         uint32_t row = sel_row(s->in->sel, s->row);
         uint32_t n = 0;
         Status st = s->running ? ST_OK : lockstep_start(op, &s->lockstep, row);
@@ -431,21 +436,26 @@ static Status gather(Op *op, SetProject *s)
     return ST_OK;
 }
 
-/* Computes the output of the gathered rows, or of the next slice of them if it reads long values. */
+/* Computes the output of the gathered rows, or of the next slice of them if it reads or makes long values. */
 static Status give_rows(Op *op, SetProject *s)
 {
     Chunk rest = *s->rows;
-    if (exec_met_long_values(op->exec)) {
+    if (s->given > 0) {
         chunk_rest(s->rows, s->given, s->rows->sel_words, &rest);
-        rest.sel_count = expr_slice_rows(s->output.state, &rest, rest.sel, rest.sel_count, UINT32_MAX);
-        s->given = (s->given + rest.sel_count) % rest.count;
     }
-    TRY(op_exprs_eval(&s->output, s->rows, rest.sel, chunk_rows(&rest)));
+    uint32_t n = chunk_rows(&rest);
+    if (exec_met_long_values(op->exec)) {
+        n = expr_slice_rows(s->output.state, &rest, rest.sel, n, UINT32_MAX);
+    }
+    TRY(op_exprs_eval_slice(&s->output, s->rows, rest.sel, &n));
+    s->given = (s->given + n) % rest.count;
+    op->out->count = rest.sel != NULL ? rest.count : n;
+    op->out->sel = rest.sel;
+    op->out->sel_count = n;
     for (uint32_t i = 0; i < op->out->ncolumns; i++) {
         vec_ref(&op->out->columns[i], s->output.values[i]);
+        op_note_computed(op, i);
     }
-    op->out->sel = rest.sel;
-    op->out->sel_count = rest.sel_count;
     return ST_OK;
 }
 

@@ -29,6 +29,7 @@ exec_sources = files(
   'kept.c',
   'key_dictionary.c',
   'key_set.c',
+  'long_values/computed.c',
   'long_values/outlet.c',
   'long_values/receivers.c',
   'long_values/used_columns.c',

@@ -4,7 +4,7 @@
  * Constants are copied from the plan, where their strings stay; the others are computed for one chunk at a time, in the order of rows.
  */
 #include "base/try.h"
-#include "exec/exec_int.h"
+#include "exec/long_values/computed.h"
 
 typedef struct ResultState {
     OpExprs computed;
@@ -78,6 +78,9 @@ static Status result_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     op->out->count = n;
     s->next_row += n;
+    for (uint32_t c = 0; c < p->n_columns; c++) {
+        op_note_computed(op, c);
+    }
     *out_answer = EXEC_OUTPUT;
     return ST_OK;
 }

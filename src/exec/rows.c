@@ -389,6 +389,17 @@ static size_t sample_strings(const RowStore *r, const Vector *const *columns, co
     return bytes / rows;
 }
 
+/* Returns how many of the n rows from `from` on to add at once: up to the one whose strings fill a page. */
+static uint32_t rows_of_one_page(const RowStore *r, const Vector *const *columns, const Vector *chunk,
+                                 const uint16_t *sel, uint32_t from, uint32_t n)
+{
+    uint32_t i = 0;
+    for (size_t bytes = 0; i < n && bytes < r->page_string_bytes; i++) {
+        bytes += sample_strings(r, columns, chunk, sel, from + i, from + i + 1);
+    }
+    return i;
+}
+
 /* `columns` or `chunk`: pointers to the vectors, or the vectors. A selection of NULL begins at row `from`. */
 static STATUS add_rows(RowStore *r, const Vector *const *columns, const Vector *chunk, const uint16_t *sel, uint32_t n)
 {
@@ -404,6 +415,9 @@ static STATUS add_rows(RowStore *r, const Vector *const *columns, const Vector *
         }
         uint32_t now = max - p->rows < n - done ? max - p->rows : n - done;
         const uint16_t *rows = sel != NULL ? sel + done : NULL;
+        if (r->op->exec->plan == NULL || exec_met_long_values(r->op->exec)) { /* Rows of a cursor have no plan. */
+            now = rows_of_one_page(r, columns, chunk, sel, done, now);
+        }
         if (sel == NULL && done > 0) { /* the rest of a chunk that did not fit: by a selection, piece by piece */
             now = now < ARRAY_LEN(some) ? now : (uint32_t)ARRAY_LEN(some);
             for (uint32_t i = 0; i < now; i++) {

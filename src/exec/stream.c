@@ -7,6 +7,7 @@
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/long_values/computed.h"
 #include "exec/scan/late_rows.h"
 #include "exec/switch/meter.h"
 
@@ -226,12 +227,15 @@ static Status project_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     s->input.at += n;
     Chunk *out = op->out;
-    for (uint32_t i = 0; i < out->ncolumns; i++) {
-        vec_ref(&out->columns[i], s->values.values[i]);
-    }
     out->count = sel == NULL ? n : s->input.in->count;
     out->sel = sel;
     out->sel_count = n;
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        vec_ref(&out->columns[i], s->values.values[i]);
+        if (out->columns[i].phys == P_STR && op->node->u.project.exprs[i]->kind != EXPR_COLUMN) {
+            op_note_computed(op, i);
+        }
+    }
     *out_answer = EXEC_OUTPUT;
     return ST_OK;
 }

@@ -25,6 +25,7 @@
 #include "exec/resting.h"
 #include "exec/subplan.h"
 #include "expr/long_ref.h"
+#include "expr/slices.h"
 #include "plan/cost/cost_model.h"
 #include "plan/subplan/reserve.h"
 #include "types/agg/agg.h"
@@ -41,6 +42,7 @@ struct ExecSubplan {
     OpExprs test;
     ExprParam *last; /* [n_params] what `answer` is for; strings in `strings` */
     bool has_last;   /* the exec parameters are set to them */
+    bool borrows_last; /* the long strings of `last` are the caller's, and may be gone */
     bool known;      /* `answer` is theirs */
     Answer answer;
     Arena strings; /* of last */
@@ -179,27 +181,47 @@ static void set_param(ExprParam *p, const Vector *v, uint32_t row)
     }
 }
 
-/* Sets the exec parameters to the row's; when they differ from the last ones, what hung on those is forgotten. */
+static bool is_long(const Vector *v, uint32_t row)
+{
+    return v->phys == P_STR && !vec_is_null(v, row) && ((const StrView *)vec_at(v, row))->len > COMPUTED_LONG_BYTES;
+}
+
+/* Returns whether the row's long parameters, or else all its others, have their last values. */
+static bool same_params(const ExecSubplan *s, const Vector *const *inputs, uint32_t row, bool of_long_ones)
+{
+    for (uint32_t i = 0; i < s->plan->n_params; i++) {
+        if (is_long(inputs[i], row) == of_long_ones && !same_value(&s->last[i], inputs[i], row)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * Sets the exec parameters to the row's; when they differ from the last ones, what hung on those is forgotten.
+ * A join may repeat a long value beside a key that changes with each row. So long values are only borrowed while the
+ * other parameters differ, and are copied and compared only when those repeat.
+ */
 static Status bind_params(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row)
 {
     const PhysicalSubplan *p = s->plan;
-    bool same = s->has_last && !p->each_row;
-    for (uint32_t i = 0; i < p->n_params && same; i++) {
-        same = same_value(&s->last[i], inputs[i], row);
-    }
-    if (same) {
+    const bool short_ones_repeat = s->has_last && !p->each_row && same_params(s, inputs, row, false);
+    if (short_ones_repeat && !s->borrows_last && same_params(s, inputs, row, true)) {
         for (uint32_t i = 0; i < p->n_params; i++) {
             e->exec[p->params[i]] = s->last[i]; /* a second look at a changed row has overwritten them */
         }
         return ST_OK;
     }
-    s->has_last = s->known = false;
+    const bool may_borrow = !short_ones_repeat && (s->has_last || p->each_row);
+    s->has_last = s->known = s->borrows_last = false;
     arena_reset(&s->strings);
     for (uint32_t i = 0; i < p->n_params; i++) {
         ExprParam *to = &s->last[i];
         set_param(to, inputs[i], row);
-        if (!to->is_null && inputs[i]->phys == P_STR &&
-            !heap_str(&s->strings, strview_ptr(&to->value.str), to->value.str.len, &to->value.str)) {
+        if (may_borrow && is_long(inputs[i], row)) {
+            s->borrows_last = true;
+        } else if (!to->is_null && inputs[i]->phys == P_STR &&
+                   !heap_str(&s->strings, strview_ptr(&to->value.str), to->value.str.len, &to->value.str)) {
             return ctx_nomem(e->cx, to->value.str.len);
         }
         e->exec[p->params[i]] = *to;

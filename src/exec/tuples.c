@@ -6,6 +6,7 @@
  */
 #include "base/allocator.h"
 #include "exec/collect.h"
+#include "expr/slices.h"
 #include "types/text/collator.h"
 
 #include <math.h>
@@ -159,6 +160,13 @@ void tuples_trim(Tuples *t)
     }                                                                                                                  \
     break
 
+/* Returns whether a long string equals that of the row before, as one that a join repeats does. They then share a copy. */
+static bool repeats_long_string(const Tuples *t, const StrView *s, const char *to)
+{
+    return UNLIKELY(s->len > COMPUTED_LONG_BYTES) && to >= t->rows + t->stride &&
+           strview_eq(s, (const StrView *)(const void *)(to - t->stride));
+}
+
 static bool put_strings(Tuples *t, char *to, const Vector *v, const uint16_t *sel, uint32_t n)
 {
     const StrView *from = v->data;
@@ -171,6 +179,8 @@ static bool put_strings(Tuples *t, char *to, const Vector *v, const uint16_t *se
             *dest = (StrView){0};
         } else if (s->len <= STRVIEW_INLINE) {
             *dest = *s;
+        } else if (repeats_long_string(t, s, to)) {
+            memcpy(dest, to - t->stride, sizeof *dest);
         } else if (!heap_str(&t->strings, s->ptr, s->len, dest)) {
             return false;
         }

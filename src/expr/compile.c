@@ -12,6 +12,7 @@
 #include "expr/eval_int.h"
 #include "types/earlier_results.h"
 #include "types/fused.h"
+#include "types/user_fn.h"
 
 enum { NO_STEP = UINT32_MAX };
 
@@ -264,6 +265,13 @@ static bool has_call(const Expr *e)
            e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF;
 }
 
+/* `fn` is NULL for a conversion. */
+static bool call_is_unrepeatable(const FnRow *fn)
+{
+    const UserFn *u = user_fn(fn);
+    return (fn != NULL && fn->volatility == 'v') || (u != NULL && (user_fn_needs_session(u) || u->quantified != NULL));
+}
+
 /* The node that does the work: what leaves the bytes alone is passed through. */
 static const Expr *worker(const Expr *e)
 {
@@ -391,6 +399,7 @@ static Status compile(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
     depth += narrows(t.kind) ? 2 : 0; /* CASE: the rows left, and among them those of a branch */
     c->depth_max = c->depth_max < depth ? depth : c->depth_max;
     t.has_site = has_call(e) && (e->u.call->call.flags & KERNEL_SITE) != 0;
+    t.is_unrepeatable = t.kind == STEP_SUBPLAN || (has_call(e) && call_is_unrepeatable(e->u.call->call.fn));
     st = t.kind == STEP_COLUMN ? column(c, e, &t) : args_of(c, e, depth, &t);
     return st == ST_OK ? number(c, &t, out) : st;
 }
@@ -407,6 +416,21 @@ static Status map_columns(Compiler *c)
     return ST_OK;
 }
 
+static bool handles_strings(const Compiler *c)
+{
+    for (const Step *t = c->steps.v; t < c->steps.v + c->steps.n; t++) {
+        const bool computes = t->kind == STEP_SUBPLAN || t->kind == STEP_ROW || has_call(t->expr);
+        bool has_string = t->type.phys == P_STR;
+        for (uint32_t i = 0; i < t->nargs; i++) {
+            has_string |= c->steps.v[t->args[i]].type.phys == P_STR;
+        }
+        if (computes && has_string && !t->row_free) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status finish(Compiler *c, uint32_t *roots, uint32_t n, const ExprProgram **out)
 {
     ExprProgram *p = ARENA_NEW(c->arena, ExprProgram);
@@ -420,7 +444,8 @@ static Status finish(Compiler *c, uint32_t *roots, uint32_t n, const ExprProgram
                        .nroots = n,
                        .args_max = c->args_max,
                        .depth_max = c->depth_max + 1,
-                       .ncolumns = c->layout->n};
+                       .ncolumns = c->layout->n,
+                       .handles_strings = handles_strings(c)};
     *out = p;
     return ST_OK;
 }

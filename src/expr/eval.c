@@ -5,7 +5,6 @@
 #include "base/work.h"
 #include "expr/eval_int.h"
 #include "types/array/record.h"
-#include "types/earlier_results.h"
 
 enum { SCRATCH_BYTES = 4096 };
 
@@ -65,6 +64,9 @@ void expr_state_free(ExprState *s)
     }
     long_pins_release(&s->refs.pins);
     arena_done(&s->scratch);
+    if (s->slices != NULL) {
+        slices_free(s);
+    }
 }
 
 void expr_params_changed(ExprState *s)
@@ -129,6 +131,9 @@ static Status own_vector(ExprState *s, uint32_t id, uint32_t capacity)
     Vector *v = ARENA_NEW(s->arena, Vector);
     if (v == NULL || !vec_init(v, (PhysType)s->program->steps[id].type.phys, capacity, s->arena)) {
         return ctx_nomem(s->cx, capacity * sizeof(uint64_t));
+    }
+    if (s->slices != NULL && !s->program->steps[id].row_free) {
+        v->heap.budget = &s->slices->budget;
     }
     t->own = v;
     t->batch = s->batch;
@@ -252,11 +257,22 @@ static Status call_begin(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
     return step_output(s, id, out);
 }
 
-/* Relaxed: the flag was set before the first reference was made. */
-static inline bool may_meet_references(const ExprState *s)
+/* Evaluates the arguments and runs the step, unless an abandoned slice has saved its result. */
+static inline Status eval_with_arguments(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n)
 {
-    const _Atomic bool *flag = s->env->met_long_values;
-    return flag != NULL && UNLIKELY(atomic_load_explicit(flag, memory_order_relaxed));
+    const ExprSlices *slices = s->program->steps[id].is_unrepeatable ? s->slices : NULL;
+    Vector *out = NULL;
+    bool is_saved = false;
+    if (UNLIKELY(slices != NULL && slices->uses_saved)) {
+        TRY(step_take_saved(s, id, sel_row(sel, 0), &is_saved));
+    }
+    if (is_saved) {
+        return ST_OK;
+    }
+    TRY(call_begin(s, id, sel, n, &out));
+    s->steps[id].v = out;
+    return slices != NULL && slices->may_abandon ? step_run_unrepeatable(s, id, run, sel, n, out)
+                                                 : run(s, id, sel, n, out);
 }
 
 /* As in PostgreSQL, the left side of IN is not computed if the subquery has no rows. */
@@ -286,36 +302,36 @@ static Status answer_false(ExprState *s, uint32_t id, const uint16_t *sel, uint3
     return ST_OK;
 }
 
+static Status run_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    ASSERT(s->env->subplan != NULL);
+    const uint32_t number = s->program->steps[id].expr->u.number;
+    const uint64_t n_effects = expr_count_effects(s->cx);
+    const Status st = s->env->subplan(s->env->subplan_arg, number, s->argv, sel, n, out, &s->error_row);
+    s->error_has_effects |= st != ST_OK && expr_count_effects(s->cx) != n_effects;
+    return st;
+}
+
 static Status eval_subplan(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 {
-    const Expr *e = s->program->steps[id].expr;
-    Vector *out = NULL;
     bool is_false = false;
-    TRY(ask_if_subplan_is_false(s, e, sel, &is_false));
+    TRY(ask_if_subplan_is_false(s, s->program->steps[id].expr, sel, &is_false));
     if (is_false) {
         return answer_false(s, id, sel, n);
     }
-    Status st = call_begin(s, id, sel, n, &out);
-    if (st == ST_OK) {
-        ASSERT(s->env->subplan != NULL);
-        const uint64_t n_effects = expr_count_effects(s->cx);
-        st = s->env->subplan(s->env->subplan_arg, e->u.number, s->argv, sel, n, out, &s->error_row);
-        s->error_has_effects |= st != ST_OK && expr_count_effects(s->cx) != n_effects;
-    }
-    s->steps[id].v = out;
-    return st == ST_OK && may_meet_references(s) ? eval_long_answers(s, id, sel, n) : st;
+    TRY(eval_with_arguments(s, id, run_subplan, sel, n));
+    return may_meet_references(s) ? eval_long_answers(s, id, sel, n) : ST_OK;
+}
+
+static Status run_call(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    const Step *t = &s->program->steps[id];
+    return step_invoke(s, id, &t->expr->u.call->call, s->argv, t->nargs, sel, n, out);
 }
 
 static Status eval_call(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 {
-    const Step *t = &s->program->steps[id];
-    Vector *out = NULL;
-    Status st = call_begin(s, id, sel, n, &out);
-    if (st == ST_OK) {
-        st = step_invoke(s, id, &t->expr->u.call->call, s->argv, t->nargs, sel, n, out);
-    }
-    s->steps[id].v = out;
-    return st;
+    return eval_with_arguments(s, id, run_call, sel, n);
 }
 
 static Status eval_row(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
@@ -370,11 +386,22 @@ static Status eval_field(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
     return st;
 }
 
+/* In an execution, a constant or parameter stays in place until expr_params_changed. So a long one needs no copy. */
+static bool may_borrow(const ExprState *s, const Vector *own, const void *value)
+{
+    return own->phys == P_STR && value != NULL && ((const StrView *)value)->len > COMPUTED_LONG_BYTES &&
+           s->env->subplan != NULL;
+}
+
 static Status set_constant(ExprState *s, uint32_t id, const void *value)
 {
     StepState *t = &s->steps[id];
     Status st = t->own == NULL ? own_vector(s, id, 1) : ST_OK;
-    if (st == ST_OK && !vec_set_constant(t->own, value)) {
+    if (st == ST_OK && may_borrow(s, t->own, value)) {
+        vec_reset(t->own);
+        t->own->kind = VEC_CONSTANT;
+        *(StrView *)t->own->data = *(const StrView *)value;
+    } else if (st == ST_OK && !vec_set_constant(t->own, value)) {
         st = ctx_nomem(s->cx, value != NULL ? ((const StrView *)value)->len : 0);
     }
     t->v = st == ST_OK ? t->own : NULL;
@@ -463,116 +490,4 @@ Status step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, con
     }
     *out = state->v;
     return ST_OK;
-}
-
-/* ---- batches ---- */
-
-static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n)
-{
-    ASSERT(sel_bound(sel, n) <= s->capacity);
-    ASSERT(chunk == NULL ? s->program->ncolumns == 0 : chunk->ncolumns >= s->program->ncolumns);
-    Status st = ctx_poll(s->cx);
-    if (UNLIKELY(s->settings_serial != s->env->settings_serial)) {
-        s->settings_serial = s->env->settings_serial;
-        expr_params_changed(s);
-    }
-    if (may_meet_references(s)) {
-        s->refs.are_met = true;
-        references_analyze(s);
-        long_pins_release(&s->refs.pins);
-    }
-    arena_reset(&s->scratch);
-    s->chunk = chunk;
-    s->batch++;
-    s->error_has_effects = false;
-    s->depth = 0;
-    s->nsels = 0;
-    s->scopes[0] = ++s->serial;
-    return st;
-}
-
-static __attribute__((noinline)) Status eval_earlier(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, const Vector **out)
-{
-    return WITH_RESULTS(true, s->cx, step_eval(s, id, sel, n, out));
-}
-
-static inline Status eval_root(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
-{
-    const uint32_t id = s->program->roots[i];
-    if (UNLIKELY(s->refs.are_met) && s->program->steps[id].kind == STEP_COLUMN && root_passes_references(s, i)) {
-        return step_eval_unread(s, id, sel, n, out);
-    }
-    return UNLIKELY(s->program->is_earlier) ? eval_earlier(s, id, sel, n, out) : step_eval(s, id, sel, n, out);
-}
-
-Status expr_project(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)
-{
-    Status st = begin(s, chunk, sel, n);
-    for (uint32_t i = 0; i < s->program->nroots && n > 0 && st == ST_OK; i++) {
-        st = eval_root(s, i, sel, n, &out[i]);
-    }
-    return st;
-}
-
-Status expr_project_range(ExprState *s, uint32_t first, uint32_t end, const Vector **out)
-{
-    ASSERT(first <= end && end <= s->program->nroots);
-    Status st = begin(s, NULL, NULL, 1);
-    for (uint32_t i = first; i < end && st == ST_OK; i++) {
-        st = step_eval(s, s->program->roots[i], NULL, 1, &out[i]);
-    }
-    return st;
-}
-
-Status expr_eval(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)
-{
-    Status st = begin(s, chunk, sel, n);
-    return st == ST_OK && n > 0 ? eval_root(s, 0, sel, n, out) : st;
-}
-
-Status expr_eval_next(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
-{
-    ASSERT(i < s->program->nroots && s->depth == 0);
-    return n > 0 ? step_eval(s, s->program->roots[i], sel, n, out) : ST_OK;
-}
-
-/* Each slice is a batch, so its long values and what was made of them are let go before the next. */
-static Status filter_slices(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
-                            uint32_t *out_n)
-{
-    const uint64_t n_effects = expr_count_effects(s->cx);
-    uint32_t n_passed = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        out_sel[i] = (uint16_t)sel_row(sel, i);
-    }
-    for (uint32_t at = 0; at < n;) {
-        uint16_t *rows = out_sel + at;
-        const uint32_t n_rows = expr_slice_rows(s, chunk, rows, n - at, UINT32_MAX);
-        uint32_t passed = 0;
-        TRY(begin(s, chunk, rows, n_rows));
-        const Status st = step_filter(s, s->program->roots[0], rows, n_rows, rows, &passed);
-        if (st != ST_OK) {
-            s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
-            return st;
-        }
-        memmove(out_sel + n_passed, rows, passed * sizeof *rows);
-        n_passed += passed;
-        at += n_rows;
-    }
-    *out_n = n_passed;
-    return ST_OK;
-}
-
-Status expr_filter(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, uint16_t *out_sel,
-                   uint32_t *out_n)
-{
-    Status st = begin(s, chunk, sel, n);
-    if (st == ST_OK && n == 0) {
-        *out_n = 0;
-        return ST_OK;
-    }
-    if (UNLIKELY(s->refs.are_met) && st == ST_OK && expr_slice_rows(s, chunk, sel, n, UINT32_MAX) < n) {
-        return filter_slices(s, chunk, sel, n, out_sel, out_n);
-    }
-    return st == ST_OK ? step_filter(s, s->program->roots[0], sel, n, out_sel, out_n) : st;
 }

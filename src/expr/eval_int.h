@@ -9,6 +9,7 @@
 #include "expr/expr_int.h"
 #include "expr/failure.h"
 #include "expr/long_ref.h"
+#include "expr/slices.h"
 #include "os/thread.h"
 #include "types/call_site.h"
 
@@ -45,6 +46,7 @@ typedef struct Step {
     uint8_t op;   /* Expr.op */
     bool row_free;
     bool has_site;
+    bool is_unrepeatable; /* running it again for a row could be noticed (slices.h) */
     ValueType type;
     const Expr *expr;     /* payload: value, call, parameter number */
     uint32_t column;      /* STEP_COLUMN: of the chunk */
@@ -64,6 +66,7 @@ struct ExprProgram {
     uint32_t depth_max; /* of nested scopes */
     uint32_t ncolumns;
     bool is_earlier; /* earlier_program.h */
+    bool handles_strings; /* a step computes a string for each row, or passes one to a function */
 };
 
 /* The distinct values of an IN list, open addressing, at most half full. */
@@ -82,6 +85,7 @@ typedef struct InSet {
 } InSet;
 
 typedef struct ElementCheck ElementCheck; /* eval_domain.c */
+typedef struct SavedResults SavedResults; /* slices.c */
 
 typedef struct StepState {
     const Vector *v; /* the result: own, a column of the chunk, or another step's */
@@ -96,7 +100,25 @@ typedef struct StepState {
     CallSite site;
     InSet *in;
     ElementCheck *elements;
+    SavedResults *saved; /* of an unrepeatable step; NULL = it has run in no slice of several rows */
 } StepState;
+
+/* The state of slices.h. */
+typedef struct ExprSlices {
+    BudgetRelief relief; /* first: its function finds the rest by it */
+    Budget budget;       /* of the kernels' scratch, and of the strings of all steps that are not row-free */
+    size_t bytes_max;
+    uint32_t rows_max; /* of the next slice */
+    /* After a slice was abandoned: */
+    uint32_t single_rows_end; /* rows with lower numbers are evaluated one at a time; 0 = none */
+    uint32_t next_row;        /* the rows before it are done */
+    /* Of the current slice: */
+    bool may_abandon; /* it has several rows, and no unrepeatable step is running */
+    bool uses_saved;
+    bool is_full; /* it has reached bytes_max */
+    bool is_abandoned;
+    Vector *gathered; /* [nroots] the results of several slices; NULL until they are needed */
+} ExprSlices;
 
 /* eval_long.c */
 typedef struct ExprReferences {
@@ -134,7 +156,16 @@ struct ExprState {
     uint32_t error_row;
     bool error_has_effects; /* failure.h */
     ExprReferences refs;
+    ExprSlices *slices; /* NULL: batches are not bounded */
+    uint16_t *rows;     /* [capacity] the selection that is being cut into slices; NULL until it is needed */
 };
+
+/* Returns whether the plan has met long values. Relaxed: the flag was set before the first reference was made. */
+static inline bool may_meet_references(const ExprState *s)
+{
+    const _Atomic bool *flag = s->env->met_long_values;
+    return flag != NULL && UNLIKELY(atomic_load_explicit(flag, memory_order_relaxed));
+}
 
 /* Makes the step's result for these rows; n > 0. */
 STATUS step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, const Vector **out);
@@ -166,6 +197,16 @@ static inline void scope_close(ExprState *s)
     s->depth--;
 }
 
+/* Writes the rows of sel (NULL = 0..n-1) to `out`. */
+static inline void sel_list(const uint16_t *sel, uint32_t n, uint16_t *out)
+{
+    if (sel != NULL) {
+        memcpy(out, sel, n * sizeof *sel);
+    }
+    for (uint32_t i = 0; sel == NULL && i < n; i++) {
+        out[i] = (uint16_t)i;
+    }
+}
 /* Rows of sel (NULL = 0..n-1) that are not in the ascending list `taken`, in order; out may be sel. Returns how many. */
 uint32_t sel_without(const uint16_t *sel, uint32_t n, const uint16_t *taken, uint32_t ntaken, uint16_t *out);
 /* Copies the rows' values, views of strings as they are, into out. */
@@ -201,5 +242,26 @@ uint64_t step_arg_serial(const FnCtx *fx, unsigned arg, const StrView *value);
 /* fn_invoke for step `id` into `out`, its site given, an error's row recorded. */
 STATUS step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *const *args, uint32_t nargs,
                    const uint16_t *sel, uint32_t n, Vector *out);
+
+/* ---- slices.c; all need s->slices ---- */
+
+/* Begins a slice, and returns how many of the n > 0 rows it has. The caller evaluates them as one batch. */
+uint32_t slice_begin(ExprState *s, const uint16_t *sel, uint32_t n);
+/*
+ * Ends the slice of these rows, whose evaluation has returned `st`. If it is abandoned, the status is ST_OK unless
+ * saving fails, and the caller begins again with the same rows.
+ */
+STATUS slice_end(ExprState *s, const uint16_t *sel, uint32_t n, Status st, bool *out_is_abandoned);
+/* Frees what slices hold, after the steps' vectors and the scratch have been freed. */
+void slices_free(ExprState *s);
+
+/* Computes step `id` from the arguments in s->argv into `out`, which it may be given several times for other rows. */
+typedef Status StepRun(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, Vector *out);
+/* Calls `run` in a slice that may be abandoned, so that no call is interrupted and the results can be saved. */
+STATUS step_run_unrepeatable(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n, Vector *out);
+/* Makes the step's saved result for the row its result, if there is one. */
+STATUS step_take_saved(ExprState *s, uint32_t id, uint32_t row, bool *out_is_saved);
+/* Copies the selected rows to the same rows of `to`, strings into its heap. Returns false if memory runs out. */
+MUST_CHECK bool vec_copy_in_place(Vector *to, const Vector *from, const uint16_t *sel, uint32_t n);
 
 #endif

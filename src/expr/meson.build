@@ -4,6 +4,7 @@ expr_sources = files(
   'deparse.c',
   'deparse_json.c',
   'eval.c',
+  'eval_batch.c',
   'eval_bool.c',
   'eval_choice.c',
   'eval_domain.c',
@@ -21,5 +22,6 @@ expr_sources = files(
   'refute.c',
   'require.c',
   'resolve.c',
+  'slices.c',
   'walk.c',
 )

@@ -54,7 +54,28 @@ bool heap_str(Arena *heap, const char *p, size_t len, StrView *out)
     return true;
 }
 
-static bool copy_value(Vector *v, uint32_t to, const Vector *from, uint32_t row)
+/* The string that was copied last. A join repeats one string in many rows, and those share one copy. */
+typedef struct LastCopy {
+    StrView from, to;
+} LastCopy;
+
+static bool copy_string(Arena *heap, LastCopy *last, StrView s, StrView *out)
+{
+    if (s.len <= STRVIEW_INLINE) {
+        *out = s;
+        return true;
+    }
+    if (s.len != last->from.len || s.ptr != last->from.ptr) {
+        if (!heap_str(heap, s.ptr, s.len, &last->to)) {
+            return false;
+        }
+        last->from = s;
+    }
+    *out = last->to;
+    return true;
+}
+
+static bool copy_value(Vector *v, uint32_t to, const Vector *from, uint32_t row, LastCopy *last)
 {
     size_t bytes = phys_bytes((PhysType)v->phys);
     if (vec_is_null(from, row)) {
@@ -64,8 +85,7 @@ static bool copy_value(Vector *v, uint32_t to, const Vector *from, uint32_t row)
     vec_set_not_null(v, to);
     const void *src = vec_at(from, row);
     if (v->phys == P_STR) {
-        const StrView *s = src;
-        return heap_str(&v->heap, strview_ptr(s), s->len, (StrView *)v->data + to);
+        return copy_string(&v->heap, last, *(const StrView *)src, (StrView *)v->data + to);
     }
     memcpy((char *)v->data + to * bytes, src, bytes);
     return true;
@@ -80,8 +100,9 @@ bool vec_copy(Vector *v, uint32_t at, const Vector *from, const uint16_t *sel, u
         memcpy((char *)v->data + at * bytes, from->data, n * bytes);
         return true;
     }
+    LastCopy last = {0};
     for (uint32_t i = 0; i < n; i++) {
-        if (!copy_value(v, at + i, from, sel_row(sel, i))) {
+        if (!copy_value(v, at + i, from, sel_row(sel, i), &last)) {
             return false;
         }
     }
@@ -94,11 +115,11 @@ bool vec_own_strings(Vector *v, const uint16_t *sel, uint32_t n)
         return true;
     }
     StrView *s = v->data;
+    LastCopy last = {0};
     uint32_t rows = v->kind == VEC_CONSTANT ? (n > 0) : n;
     for (uint32_t i = 0; i < rows; i++) {
         uint32_t row = v->kind == VEC_CONSTANT ? 0 : sel_row(sel, i);
-        if (!vec_is_null(v, row) && s[row].len > STRVIEW_INLINE &&
-            !heap_str(&v->heap, s[row].ptr, s[row].len, &s[row])) {
+        if (!vec_is_null(v, row) && !copy_string(&v->heap, &last, s[row], &s[row])) {
             return false;
         }
     }

@@ -49,6 +49,7 @@ wire_scripts = [
   'test_frozen',
   'test_shrinking',
   'test_long_keys',
+  'test_computed_values',
   'test_long_references',
   'test_limits',
   'test_large_objects',

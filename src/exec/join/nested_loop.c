@@ -11,7 +11,7 @@
  *
  * Key idea: a left row stands beside a chunk of right rows as constants, so the condition is evaluated a chunk at a time. Matches are
  * gathered until a chunk is full or the left chunk is done with: left columns by row number, right ones copied, since their rows go
- * with the next ones. Many matches at a time need no copy: then the output looks at both sides.
+ * with the next ones. Many matches at a time, and matches with a long value, are not copied: then the output looks at both sides.
  *
  * SEMI and ANTI copy nothing: their output is a selection of the left chunk. A SEMI `with_partner` is an inner join that ends at the first match.
  *
@@ -28,6 +28,7 @@
 #include "exec/join/band.h"
 #include "exec/join/fallback.h"
 #include "exec/join/merge.h"
+#include "exec/long_values/computed.h"
 #include "exec/long_values/outlet.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/repeat/memo.h"
@@ -441,6 +442,20 @@ static void refer(Op *op, NestedLoop *s)
     op->out = v;
 }
 
+/* Returns whether gathering the matches would copy a long value. */
+static bool matches_long_value(const Op *op, const NestedLoop *s)
+{
+    const Physical *p = op->node;
+    const uint32_t n_left = p->left->n_columns;
+    for (uint32_t i = 0; i < p->n_columns && exec_met_long_values(op->exec); i++) {
+        const uint32_t from = p->u.join.output[i];
+        if (from >= n_left && op_has_long_string(op, &s->right->columns[from - n_left], s->matches, s->n_matches)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Copies matches behind the rows that `out` has, as many as fit. */
 static Status gather(Op *op, NestedLoop *s)
 {
@@ -574,12 +589,17 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
     *out_ready = false;
     if (s->at < s->n_matches) {
         s->matched = true;
-        if (s->out->count == 0 && s->at == 0 && s->n_matches >= op_threshold(op, BY_REFERENCE)) {
-            refer(op, s);
-            *out_ready = true;
-            return ST_OK;
+        const bool are_many = s->out->count == 0 && s->n_matches >= op_threshold(op, BY_REFERENCE);
+        *out_ready = s->at == 0 && (are_many || matches_long_value(op, s));
+        if (!*out_ready) {
+            return gather(op, s);
         }
-        return gather(op, s);
+        if (s->out->count > 0) {
+            finish_gathered(op, s);
+        } else {
+            refer(op, s);
+        }
+        return ST_OK;
     }
     const bool first_only = ends_at_first(op);
     Chunk *right = NULL;

@@ -24,7 +24,7 @@ typedef struct Outlet {
 /* ---- where long values enter ---- */
 
 /* Relaxed: rows reach another thread only between the runs of a team, which orders this store too. */
-static void note_long_values(Exec *e)
+void exec_note_long_values(Exec *e)
 {
     if (!exec_met_long_values(e)) {
         atomic_store_explicit(&e->plan->met_long_values, true, memory_order_relaxed);
@@ -33,7 +33,7 @@ static void note_long_values(Exec *e)
 
 Status exec_refer(Exec *e, const CatRelation *rel, Arena *arena, HeapValue *io_value)
 {
-    note_long_values(e);
+    exec_note_long_values(e);
     return long_ref_make(e->cx, rel->oid, rel->table, arena, io_value);
 }
 
@@ -44,7 +44,7 @@ void exec_look_for_long_values(Exec *e, const Chunk *rows)
             const uint32_t row = sel_row(rows->sel, i);
             const StrView *text = vec_at(v, row);
             if (!vec_is_null(v, row) && (text->len > HEAP_INLINE_MAX || is_long_ref(text))) {
-                note_long_values(e);
+                exec_note_long_values(e);
             }
         }
     }
@@ -185,5 +185,24 @@ Status outlet_next(Op *op, Chunk **out_slice)
     }
     op->n_sliced = end < n ? end : 0;
     *out_slice = &o->slice;
+    return ST_OK;
+}
+
+Status outlet_hand_back(Op *op, uint32_t n_taken, const Chunk **io_chunk)
+{
+    COUNT_PATH(slice_handed_back);
+    const uint32_t n_left = chunk_rows(*io_chunk) - n_taken;
+    ASSERT(n_taken > 0 && n_taken < chunk_rows(*io_chunk));
+    ASSERT(*io_chunk == op->out || (op->outlet != NULL && *io_chunk == &op->outlet->slice));
+    exec_note_long_values(op->exec);
+    if (op->outlet == NULL) {
+        TRY(outlet_open(op));
+    }
+    Chunk *slice = &op->outlet->slice;
+    *slice = **io_chunk;
+    *(slice->sel != NULL ? &slice->sel_count : &slice->count) = n_taken;
+    *io_chunk = slice;
+    op->n_sliced = (op->n_sliced > 0 ? op->n_sliced : chunk_rows(op->out)) - n_left;
+    op->stats.rows -= n_left;
     return ST_OK;
 }

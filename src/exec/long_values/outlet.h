@@ -15,9 +15,16 @@
  * until the next call. Sets op->n_sliced, which is 0 after the last slice.
  */
 STATUS outlet_next(Op *op, Chunk **out_slice);
+/*
+ * Shortens *io_chunk, which `op` has just returned, to its first n_taken rows. The operator returns the other rows
+ * again, with the same row numbers, before it does anything else.
+ */
+STATUS outlet_hand_back(Op *op, uint32_t n_taken, const Chunk **io_chunk);
 /* Frees the operator's outlet, if it has one. */
 void outlet_free(Op *op);
 
+/* Marks the plan as having met long values. From then on each operator's output passes through an outlet. */
+void exec_note_long_values(Exec *e);
 /*
  * Turns the out-of-line value *io_value of `rel` into a reference, as long_ref_make does. It first marks the plan as
  * having met long values, which must happen before a reference enters a chunk.

@@ -205,7 +205,7 @@ static void append_value(StrBuf *key, const Vector *v, uint32_t row)
     if (!is_null && v->phys == P_STR) {
         const StrView *s = vec_at(v, row);
         strbuf_append(key, &s->len, sizeof s->len);
-        strbuf_append(key, strview_ptr(s), MIN(s->len, KEY_BYTES_MAX));
+        strbuf_append(key, strview_ptr(s), s->len);
     } else if (!is_null) {
         strbuf_append(key, vec_at(v, row), phys_bytes((PhysType)v->phys));
     }
@@ -216,6 +216,10 @@ static bool make_key(Memo *m, const Vector *const *keys, uint32_t n, uint32_t ro
 {
     strbuf_reset(&m->key);
     for (uint32_t i = 0; i < n; i++) {
+        if (keys[i]->phys == P_STR && !vec_is_null(keys[i], row) &&
+            ((const StrView *)vec_at(keys[i], row))->len > KEY_BYTES_MAX) {
+            return false;
+        }
         append_value(&m->key, keys[i], row);
     }
     return !m->key.failed && m->key.len <= KEY_BYTES_MAX;

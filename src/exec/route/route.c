@@ -10,6 +10,7 @@
 #include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "exec/long_values/outlet.h"
 #include "txn/deferred.h"
 
 #define ROW_SOURCE_IDS 0xF0000000u
@@ -251,12 +252,16 @@ static Status deal_new_rows(Routing *r)
     const PhysicalModify *plan = &r->op->node->u.modify;
     Batch *b = &r->batch;
     const bool one_by_one = plan->values.in_turn || plan->relation->fires.before_row != 0;
-    const uint32_t n = one_by_one ? 1 : chunk_rows(r->in);
+    uint32_t n = one_by_one ? 1 : chunk_rows(r->in);
     bool any_order = plan->returning.n == 0 && plan->conflict == NULL && plan->relation->n_triggers == 0;
     r->stray = (uint16_t)sel_row(r->in->sel, r->in_at);
     batch_begin(b, r->in, one_by_one ? &r->stray : r->in->sel, n);
+    TRY(batch_compute_slice(b, r->in));
+    if (!one_by_one && b->n < n) {
+        n = b->n;
+        TRY(outlet_hand_back(r->op->child[0], n, &r->in));
+    }
     r->in_at += n;
-    TRY(batch_compute(b, r->in));
     b->next = b->n;
     r->rows = plan->returning.n > 0 ? with_input(r, b->row) : b->row;
     for (uint32_t i = 0; i < n && !r->has_stray; i++) {

@@ -9,6 +9,7 @@
  */
 #include "base/testing/code_paths.h"
 #include "base/try.h"
+#include "exec/long_values/computed.h"
 #include "exec/runtime/filter.h"
 #include "exec/sort/partition_top.h"
 #include "exec/sort/sorter.h"
@@ -159,7 +160,7 @@ static STATUS find_cut(SortState *s, const Chunk *in)
 static STATUS sort_add(Op *op, const Chunk *in)
 {
     SortState *s = op->state;
-    TRY(op_exprs_eval(&s->keys, in, in->sel, chunk_rows(in)));
+    TRY(op_exprs_take(&s->keys, op->child[0], &in));
     top_bound_add(&s->bound, s->sorter.top, s->keys.values, in);
     for (uint32_t i = 0; i < op->node->n_columns; i++) {
         s->columns[i] = &in->columns[i];

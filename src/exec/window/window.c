@@ -3,7 +3,10 @@
  */
 #include "exec/window/window.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
+#include "exec/long_values/computed.h"
+#include "exec/long_values/outlet.h"
 #include "expr/failure.h"
 #include "parse/ast.h"
 
@@ -268,27 +271,76 @@ static void fill_out(Op *op, const Chunk *page, uint32_t first, uint32_t n)
     out->count = first + n;
     out->sel = first > 0 ? s->ascending + first : NULL;
     out->sel_count = n;
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        if (s->out_columns[i] > UINT32_MAX - s->node->n_calls) {
+            op_note_computed(op, i);
+        }
+    }
 }
 
-/* The next rows of one page of the buffer: their columns are looked at where they lie. */
+/* Returns whether a call may make a long string for each row: an aggregate that collects its frame, or a neighbour's value. */
+static bool may_make_long_values(const Op *op)
+{
+    const WindowState *s = op->state;
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        const PhysicalWindowCall *call = &s->node->calls[i];
+        const bool collects = call->fn == WINDOW_AGGREGATE && !agg_takes_any_order(&call->aggregate);
+        if (s->results->columns[i].phys == P_STR && (collects || exec_met_long_values(op->exec))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how many of the n rows to compute together: one, or all with its frame if that is all that their results depend on. */
+static uint32_t rows_of_one_frame(const WindowState *s, uint32_t n)
+{
+    const WindowPlace *p = s->frames.places;
+    bool are_alike = (s->node->frame & (AST_FRAME_EXCLUDE_CURRENT_ROW | AST_FRAME_EXCLUDE_GROUP | AST_FRAME_EXCLUDE_TIES)) == 0;
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        const PhysicalWindowCall *call = &s->node->calls[i];
+        are_alike &= s->results->columns[i].phys != P_STR ||
+                     (call->fn != WINDOW_LAG && call->fn != WINDOW_LEAD && call->fn != WINDOW_NTH_VALUE);
+    }
+    uint32_t i = 1;
+    while (are_alike && i < n && p[i].frame.from == p->frame.from && p[i].frame.to == p->frame.to) {
+        i++;
+    }
+    return i;
+}
+
+/* Computes the calls for the next n rows, whose frames have been found, and moves on. */
+static STATUS compute_rows(Op *op, const Chunk *page, uint32_t first, uint32_t n)
+{
+    WindowState *s = op->state;
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        TRY(window_values(op, &s->calls[i], page, first, n, &s->results->columns[i]));
+    }
+    s->at += n;
+    s->frames.places += n;
+    s->frames.n_places -= n;
+    return ST_OK;
+}
+
+/* The next rows of one page of the buffer, until their results are many bytes. Their columns are looked at where they lie. */
 static STATUS give_rows(Op *op, uint64_t end)
 {
     WindowState *s = op->state;
-    uint32_t first;
-    Status st = window_find(&s->buffer, &s->out, s->at, &first);
-    if (st != ST_OK) {
-        return st;
-    }
+    uint32_t first, n = 0;
+    TRY(window_find(&s->buffer, &s->out, s->at, &first));
     const Chunk *page = s->out.page;
-    uint32_t n = end - s->at < page->count - first ? (uint32_t)(end - s->at) : page->count - first;
-    st = window_frames_find(op, page, first, n);
-    chunk_reset(s->results);
-    for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK; i++) {
-        st = window_values(op, &s->calls[i], page, first, n, &s->results->columns[i]);
+    if (s->frames.n_places == 0) {
+        TRY(window_frames_find(op, page, first, (uint32_t)MIN(end - s->at, page->count - first)));
     }
+    const bool goes_by_frames = may_make_long_values(op);
+    chunk_reset(s->results);
+    do {
+        const uint32_t more = goes_by_frames ? rows_of_one_frame(s, s->frames.n_places) : s->frames.n_places;
+        TRY(compute_rows(op, page, first + n, more));
+        n += more;
+    } while (s->frames.n_places > 0 && !chunk_owns_many_bytes(s->results));
     fill_out(op, page, first, n);
-    s->at += n;
-    return st;
+    return ST_OK;
 }
 
 static Status window_step(Op *op, const Chunk *in, ExecAnswer *out_answer)

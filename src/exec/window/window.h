@@ -102,7 +102,9 @@ typedef struct WindowFrames {
     bool has_frame;      /* some call asks for frames, */
     bool has_peers;      /* or for the end of the peers, */
     bool reads_frame;    /* or for rows of the frame again and again, not just for those that are new in it */
-    WindowPlace *places; /* of the rows being given out */
+    WindowPlace *place_room; /* [capacity] */
+    WindowPlace *places;     /* in place_room: of the rows from WindowState.at on */
+    uint32_t n_places;
 } WindowFrames;
 
 /* ---- calls ---- */

@@ -31,9 +31,9 @@ Status window_frames_open(Op *op)
     const PhysicalWindow *w = s->node;
     Arena *a = &op->exec->arena;
     arena_init(&f->scratch, &op->exec->budget, SCRATCH_CHUNK_BYTES);
-    f->places = SCRATCH(a, WindowPlace, op->capacity);
+    f->place_room = SCRATCH(a, WindowPlace, op->capacity);
     f->begins = SCRATCH(a, uint64_t, op->child[0]->capacity + 1u); /* one may have begun before the chunk */
-    if (f->places == NULL || f->begins == NULL) {
+    if (f->place_room == NULL || f->begins == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *f->places);
     }
     Status st =
@@ -46,7 +46,7 @@ Status window_frames_open(Op *op)
 void window_frames_restart(WindowFrames *f)
 {
     f->now = (WindowPlace){0};
-    f->n_begins = f->next_begin = 0;
+    f->n_begins = f->next_begin = f->n_places = 0;
     f->start.at = f->end.at = 0;
     op_exprs_restart(&f->start.offset);
     op_exprs_restart(&f->end.offset);
@@ -296,6 +296,8 @@ Status window_frames_find(Op *op, const Chunk *page, uint32_t first, uint32_t n)
     const uint8_t *marks = page->columns[0].data;
     bool by_row = (s->node->frame & AST_FRAME_ROWS) != 0;
     Status st = ST_OK;
+    f->places = f->place_room;
+    f->n_places = n;
     f->now.partition.to = partition_end(s); /* more rows may have come */
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         uint64_t row = s->at + i;

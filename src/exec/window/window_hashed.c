@@ -10,6 +10,7 @@
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/collect.h"
+#include "exec/long_values/computed.h"
 
 enum { ARENA_CHUNK_BYTES = 4096 };
 
@@ -187,7 +188,7 @@ static Status collect(Op *op, HashedWindow *s, const uint16_t *sel, uint32_t n)
 static Status collect_input(Op *op, HashedWindow *s, const Chunk *in)
 {
     uint32_t at = 0;
-    TRY(op_exprs_eval(&s->inputs, in, in->sel, chunk_rows(in)));
+    TRY(op_exprs_take(&s->inputs, op->child[0], &in));
     for (; at < s->node->inputs.n; at++) {
         s->columns[at] = s->inputs.values[at];
     }
@@ -266,6 +267,11 @@ static void give_page(Op *op, const HashedWindow *s, const Chunk *page)
     }
     op->out->count = page->count;
     op->out->sel = NULL;
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        if (!is_passed(p, i)) {
+            op_note_computed(op, i);
+        }
+    }
 }
 
 /* Collects all input, and then outputs the stored rows with their results, one pass for each spilled part. */

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/objects/publication.h"
+#include "exec/long_values/computed.h"
 #include "exec/route/route.h"
 #include "exec/scan/scan.h"
 #include "exec/shard/placed_rows.h"
@@ -140,9 +141,10 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     }
     out->found = ARENA_ARRAY(a, uint16_t, rows);
     out->done = ARENA_ARRAY(a, uint16_t, rows);
+    out->returned = ARENA_ARRAY(a, uint16_t, plan->returning.n > 0 ? rows : 0);
     out->new_values = ARENA_ARRAY(a, HeapValue, (fires_before ? w->rel->n_columns : set->n) + 1);
     Status st = write_rows(w, a, 1, &out->new_row);
-    if (st == ST_OK && (out->found == NULL || out->done == NULL || out->new_values == NULL)) {
+    if (st == ST_OK && (out->found == NULL || out->done == NULL || out->returned == NULL || out->new_values == NULL)) {
         st = ctx_nomem(op->exec->cx, rows * sizeof(uint16_t));
     }
     if (st == ST_OK && kind != LOGICAL_INSERT && (w->before_events | w->after_events) != 0) {
@@ -396,16 +398,10 @@ static STATUS fire_before_insert(Batch *b)
     return generate_and_check(b);
 }
 
-STATUS batch_compute(Batch *b, const Chunk *in)
+/* Goes on from the evaluated `values`. */
+static STATUS complete_rows(Batch *b)
 {
     const CatRelation *rel = b->writer->rel;
-    if (b->n == 0) {
-        return ST_OK;
-    }
-    Status st = evaluate(b, &b->values, in, b->n);
-    if (st != ST_OK) {
-        return st;
-    }
     if (exec_met_long_values(b->exec) && b->kind == LOGICAL_UPDATE) {
         TRY(batch_read_new_values(b));
     }
@@ -418,6 +414,27 @@ STATUS batch_compute(Batch *b, const Chunk *in)
         return b->kind == LOGICAL_INSERT ? fire_before_insert(b) : ST_OK;
     }
     return generate_and_check(b);
+}
+
+STATUS batch_compute(Batch *b, const Chunk *in)
+{
+    if (b->n == 0) {
+        return ST_OK;
+    }
+    TRY(evaluate(b, &b->values, in, b->n));
+    return complete_rows(b);
+}
+
+STATUS batch_compute_slice(Batch *b, const Chunk *in)
+{
+    if (b->n == 0) {
+        return ST_OK;
+    }
+    const Status st = op_exprs_eval_slice(&b->values, in, b->sel, &b->n);
+    b->limit = b->n;
+    b->failed = st != ST_OK ? &b->values : NULL;
+    TRY(st);
+    return complete_rows(b);
 }
 
 void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
@@ -746,16 +763,15 @@ void batch_note_done(Batch *b, uint32_t i, Tid tid)
 
 STATUS batch_return(Batch *b, Chunk *out)
 {
-    Status st = op_exprs_eval(&b->returning, b->row, b->done, b->n_done);
-    if (st != ST_OK) {
-        return st;
-    }
+    uint32_t n = b->n_done;
+    TRY(op_exprs_eval_slice(&b->returning, b->row, b->done, &n));
     for (uint32_t i = 0; i < out->ncolumns; i++) {
         vec_ref(&out->columns[i], b->returning.values[i]);
     }
     out->count = b->row->count;
-    out->sel = b->done;
-    out->sel_count = b->n_done;
-    b->n_done = 0;
+    out->sel = memcpy(b->returned, b->done, n * sizeof *b->done);
+    out->sel_count = n;
+    b->n_done -= n;
+    memmove(b->done, b->done + n, b->n_done * sizeof *b->done);
     return ST_OK;
 }

@@ -70,6 +70,7 @@ typedef struct Batch {
     uint16_t *found; /* own memory for sel */
     uint16_t *done;  /* numbers of rows written that RETURNING has not shown */
     uint32_t n_done;
+    uint16_t *returned; /* those that it is showing */
     ReadWindow window;
 
     Chunk *row;            /* view: the row's columns, then the child's, */
@@ -96,6 +97,8 @@ void batch_end(Batch *b); /* also of a zeroed one */
 void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n);
 STATUS batch_fetch(Batch *b, const Tid *tids); /* by position */
 STATUS batch_compute(Batch *b, const Chunk *in);
+/* As batch_compute, but only the rows of one slice stay in the batch (expr/slices.h). The others must begin the next one. */
+STATUS batch_compute_slice(Batch *b, const Chunk *in);
 static inline uint32_t batch_number(const Batch *b, uint32_t i)
 {
     return sel_row(b->sel, i);
@@ -120,7 +123,7 @@ static inline RowVersion batch_old_version(const Batch *b, uint32_t i, Tid tid)
 STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid);
 /* The row at position i has been written, and stands (DELETE: stood) at `tid`. */
 void batch_note_done(Batch *b, uint32_t i, Tid tid);
-/* RETURNING's values of the rows done into `out`, a view of the node's types. */
+/* RETURNING's values of one slice of the rows done into `out`, a view of the node's types. The others stay in `done`. */
 STATUS batch_return(Batch *b, Chunk *out);
 
 /* Called before the row at position `at` is written. Once the statement has read from disk, it reads for the next rows too. */

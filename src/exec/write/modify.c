@@ -12,7 +12,9 @@
  */
 #include "exec/write/modify.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
+#include "exec/long_values/computed.h"
 #include "exec/route/route.h"
 #include "exec/shard/route.h"
 #include "txn/deferred.h"
@@ -88,6 +90,7 @@ static Tid tid_at(const Modify *m, const Batch *b, uint32_t i)
     return *(const Tid *)vec_at(v, batch_number(b, i));
 }
 
+/* Begins a batch of these rows, and fetches their old versions if it needs them. */
 static STATUS prepare(Modify *m, Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
 {
     Tid tids[BATCH_ROWS];
@@ -102,7 +105,7 @@ static STATUS prepare(Modify *m, Batch *b, const Chunk *child, const uint16_t *s
             return st;
         }
     }
-    return batch_compute(b, child);
+    return ST_OK;
 }
 
 /* False in a WITH query. */
@@ -139,6 +142,7 @@ static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
     b->newest = true;
     b->seen = m->pins->seen;
     TRY(prepare(m, b, row, row->sel, 1));
+    TRY(batch_compute(b, row));
     ASSERT(b->n == 1 && tid_eq(tid_at(m, b, 0), tid));
     TRY(b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, &result, &tid));
     ASSERT(result != TXN_ROW_CHANGED);
@@ -251,7 +255,7 @@ static STATUS next_batch(Modify *m)
     const Chunk *in = m->in;
     Batch *b = &m->main;
     uint32_t n = chunk_rows(in) - m->at;
-    n = n < m->rows_max ? n : m->rows_max;
+    n = MIN(n, MIN(m->rows_max, expr_next_slice_rows(b->values.state)));
     if (in->sel == NULL && m->at > 0) {
         for (uint32_t i = 0; i < n; i++) {
             b->found[i] = (uint16_t)(m->at + i);
@@ -264,6 +268,11 @@ static STATUS next_batch(Modify *m)
     }
     TRY(prepare(m, b, in, sel, n));
     m->at -= b->n_put_off;
+    const uint32_t n_fetched = b->n;
+    TRY(batch_compute_slice(b, in));
+    while (b->n > 0 && b->n < n_fetched && sel_row(in->sel, m->at - 1) > batch_number(b, b->n - 1)) {
+        m->at--;
+    }
     return ST_OK;
 }
 
@@ -279,6 +288,7 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (in != NULL) {
         m->in = in;
         m->at = 0;
+        expr_forget_rest(m->main.values.state); /* Its last rows may have been gone when they were fetched again. */
     }
     while (st == ST_OK && m->in != NULL) {
         Batch *b = &m->main;
