@@ -34,7 +34,7 @@ def has_its_files_and_dependencies():
     for name in ("/librustdb.a", "/librustdb.so.0 ", "/rustdb.h", "/rustdb.pc", "doc/rustdb/docs/start/INSTALL.md",
                  "share/rustdb/monitoring/alerts.yml", "share/rustdb/monitoring/dashboard.json",
                  "share/rustdb/proto/rustdb/v1/database.proto", "usr/lib/rustdb/rustdb-raft.so",
-                 "usr/lib/rustdb/rustdb-spatial.so"):
+                 "usr/lib/rustdb/rustdb-spatial.so", "usr/lib/rustdb/rustdb-geos"):
         assert name in listing, name
     depends = run("dpkg-deb", "--field", package, "Depends")
     assert all(name in depends for name in ("adduser", "tzdata", "libc6 (>=", "libicu", "libssl", "libedit")), depends

@@ -110,6 +110,7 @@ wire_scripts = [
   'test_setting_classes',
   'test_system',
   'test_spatial_libraries',
+  'test_spatial_limits',
   'test_settings',
   'test_extension_files',
   'test_jobs',

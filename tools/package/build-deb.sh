@@ -31,7 +31,8 @@ fi
 pc=$(find "$work/installed" -name rustdb.pc)
 mkdir -p "$root/DEBIAN"
 cd "$root"
-mv "$(find "$work/installed" -name rustdb-raft.so)" "$(find "$work/installed" -name rustdb-spatial.so)" "$work"
+mv "$(find "$work/installed" -name rustdb-raft.so)" "$(find "$work/installed" -name rustdb-spatial.so)" \
+    "$(find "$work/installed" -name rustdb-geos)" "$work"
 find "$work/installed" -type d -empty -delete
 mv "${pc%/pkgconfig/rustdb.pc}" "$work/lib"
 mv "$(dirname "$(dirname "$(find "$work/installed" -name rustdb.h)")")" usr
@@ -46,8 +47,9 @@ strip --strip-debug -R .comment "$lib/librustdb.a" usr/bin/rustdb # Backtraces n
 strip --strip-unneeded -R .comment "$lib/librustdb.so.$version"
 chmod 644 "$lib/librustdb.so.$version"
 
-strip --strip-unneeded -R .comment "$work/rustdb-spatial.so"
+strip --strip-unneeded -R .comment "$work/rustdb-spatial.so" "$work/rustdb-geos"
 install -D -m 644 -t usr/lib/rustdb "$work/rustdb-raft.so" "$work/rustdb-spatial.so"
+install -m 755 -t usr/lib/rustdb "$work/rustdb-geos"
 install -D -m 755 "$here/service" usr/libexec/rustdb/service
 install -D -m 644 "$here/rustdb.service" lib/systemd/system/rustdb.service
 install -D -m 644 "$here/debian/lintian-overrides" usr/share/lintian/overrides/rustdb
@@ -69,7 +71,7 @@ find usr lib -type f | LC_ALL=C sort | xargs md5sum >DEBIAN/md5sums
 
 printf 'Source: rustdb\n\nPackage: rustdb\nArchitecture: any\n' >"$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/rustdb" "$root/$lib/librustdb.so.$version" \
-    "$root/usr/lib/rustdb/rustdb-raft.so" "$root/usr/lib/rustdb/rustdb-spatial.so")
+    "$root/usr/lib/rustdb/rustdb-raft.so" "$root/usr/lib/rustdb/rustdb-spatial.so" "$root/usr/lib/rustdb/rustdb-geos")
 built_using=$(dpkg-query -W -f '${source:Package} (= ${source:Version}), ' libxxhash-dev proj-data \
     "$(pkg-config --exists libllhttp && echo libllhttp-dev || echo node-llhttp)")
 built_using="$built_using$("$top/tools/sources.py" --name snowball), "

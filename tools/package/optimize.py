@@ -141,7 +141,7 @@ def main() -> None:
     (folder / "objects").mkdir(parents=True)
     for name in "librustdb.so", "librustdb.so.0":
         (folder / name).symlink_to(optimizer.shared)
-    for name in "rustdb-raft.so", "rustdb-spatial.so":
+    for name in "rustdb-raft.so", "rustdb-spatial.so", "rustdb-geos":
         (folder / name).symlink_to(f"../{name}")
     if "clang" in subprocess.check_output([optimizer.compiler, "--version"], text=True):
         print(f"{sys.argv[0]}: the optimisation needs gcc, so {folder} gets the build as it is", file=sys.stderr)

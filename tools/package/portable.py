@@ -1,7 +1,8 @@
 """Makes a folder of a finished build that runs with glibc 2.34, if it was built on Debian 12.
 
     bin/rustdb   include/rustdb.h   lib/librustdb.so.0   share/doc/rustdb/
-    lib/rustdb/  the plug-ins, all shared libraries but glibc's, OpenSSL's legacy provider, time zones, and proj.db
+    lib/rustdb/  the plug-ins, the program rustdb-geos, all shared libraries but glibc's, OpenSSL's legacy provider,
+                 time zones, and proj.db
 
 The libraries are those that the dynamic linker finds for the build, so a new dependency needs no line here. Each gets
 another name: a Python or Node process that has loaded its own ICU or OpenSSL must neither lend us that nor get ours.
@@ -117,7 +118,7 @@ def relink(binary: pathlib.Path, to_libraries: str) -> None:
 
 
 def binaries_in(folder: pathlib.Path) -> list[pathlib.Path]:
-    return [folder / "bin/rustdb", *(folder / "lib").rglob("*.so*")]
+    return [folder / "bin/rustdb", folder / "lib/rustdb/rustdb-geos", *(folder / "lib").rglob("*.so*")]
 
 
 def oldest_glibc(folder: pathlib.Path) -> tuple[int, int]:
@@ -174,6 +175,7 @@ def make_folder(build: pathlib.Path, products: pathlib.Path, folder: pathlib.Pat
             (products / f"librustdb.so.{version}", library, "/rustdb"),
             (build / "rustdb-raft.so", private / "rustdb-raft.so", ""),
             (build / "rustdb-spatial.so", private / "rustdb-spatial.so", ""),
+            (build / "rustdb-geos", private / "rustdb-geos", ""),
             (provider, private / "ossl-modules/legacy.so", "/..")):
         libraries |= libraries_of(system, source)
         copy_binary(source, target)

@@ -78,17 +78,9 @@ static Status widen(Geos *g, void *buffer)
     Buffer *b = buffer;
     GEOSGeometry *input = NULL;
     TRY(geos_input(g, &b->geom, &input));
-    GEOSBufferParams *params = GEOS(g, BufferParams_create);
-    if (params == NULL) {
-        return geos_failure(g);
-    }
-    GEOS(g, BufferParams_setEndCapStyle, params, b->cap);
-    GEOS(g, BufferParams_setJoinStyle, params, b->join);
-    GEOS(g, BufferParams_setMitreLimit, params, b->mitre_limit);
-    GEOS(g, BufferParams_setQuadrantSegments, params, (int)b->quarter_segments);
-    GEOS(g, BufferParams_setSingleSided, params, b->side != SIDE_BOTH);
-    GEOSGeometry *result = GEOS(g, BufferWithParams, input, params, b->side == SIDE_RIGHT ? -b->radius : b->radius);
-    GEOS(g, BufferParams_destroy, params);
+    const BufferStyle style = {b->cap, b->join, b->mitre_limit, b->side != SIDE_BOTH};
+    const double width = b->side == SIDE_RIGHT ? -b->radius : b->radius;
+    GEOSGeometry *result = GEOS(g, StyledBuffer, input, width, (int)b->quarter_segments, style);
     return geos_output(g, result, &b->geom);
 }
 

@@ -1,13 +1,15 @@
 /*
  * types/extensions/postgis/library/geos.c: runs GEOS under a statement's limits, and converts values for it.
  */
+#include <errno.h>
+
 #include "base/guard.h"
 #include "os/thread.h"
 #include "types/extensions/postgis/library/library_int.h"
 
 /* ---- limits ---- */
 
-/* A failed allocation can leak, so GEOS gets this much to reach its next check for interrupts. */
+/* GEOS is less tested with failed allocations, so it gets this much to reach its next check for interrupts. */
 enum { GRACE_BYTES = 4 << 20, GRACE_US = 300 * 1000 };
 
 Status geos_number(Ctx *cx, const char *what, double *io)
@@ -54,9 +56,46 @@ static bool must_stop(GeosMeter *meter, bool is_allocation)
             os_monotonic_us() > g->stopped_us + GRACE_US);
 }
 
+/* Says once in the log that large inputs cannot be stopped for certain. */
+static void warn_of_missing_worker(void)
+{
+    static atomic_bool has_warned;
+    const GuardOwner *session = guard_current_owner();
+    if (session != NULL && session->log != NULL && !atomic_exchange(&has_warned, true)) {
+        log_line(session->log, LOG_WARNING,
+                 "rustdb-geos cannot be run or has another version, so GEOS computes large geometries in this process");
+    }
+}
+
+static Status worker_error(Error *err, WorkerTrouble trouble, int number)
+{
+    if (trouble == WORKER_OUT_OF_STACK) {
+        return err_set(err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    if (trouble == WORKER_NOT_STARTED) {
+        errno = number;
+        return err_set(err, ST_INSUFFICIENT_RESOURCES, "could not start a worker process for GEOS: %m");
+    }
+    const Status st = err_set(err, ST_EXTERNAL_ROUTINE_EXCEPTION, "the worker process for GEOS ended unexpectedly");
+    if (number != 0) {
+        err_detail(err, "It was terminated by signal %d.", number);
+    }
+    return st;
+}
+
+static void report_trouble(GeosMeter *meter, WorkerTrouble trouble, int number)
+{
+    Geos *g = (Geos *)meter;
+    if (trouble == WORKER_UNAVAILABLE) {
+        warn_of_missing_worker();
+    } else if (g->stopped == ST_OK) {
+        g->stopped = worker_error(g->r->cx->err, trouble, number);
+    }
+}
+
 Status geos_run(RowCall *r, Status (*work)(Geos *g, void *arg), void *arg)
 {
-    Geos g = {.meter.must_stop = must_stop, .r = r};
+    Geos g = {.meter = {.must_stop = must_stop, .report = report_trouble}, .r = r};
     TRY(spatial_plugin(r->cx->err, &g.plugin));
     g.context = g.plugin->geos_enter(&g.meter);
     if (g.context == NULL) {
@@ -65,10 +104,10 @@ Status geos_run(RowCall *r, Status (*work)(Geos *g, void *arg), void *arg)
     guard_hold(); /* A failed assertion must not jump over GEOS's frames, nor leave the meter set. */
     const Status st = work(&g, arg);
     guard_release();
-    g.plugin->geos_enter(NULL);
     while (g.n_owned > 0) {
         GEOS(&g, Geom_destroy, g.owned[--g.n_owned]);
     }
+    g.plugin->geos_leave(g.keeps_objects);
     budget_release(r->cx->budget, (size_t)g.meter.allowed_bytes);
     return g.stopped != ST_OK ? g.stopped : st;
 }

@@ -32,6 +32,7 @@ typedef struct Geos {
     int64_t stopped_us;
     bool is_converting;  /* GEOS is not stopped meanwhile: it would lose the parts that it is given */
     bool is_prepared;    /* only its checks may stop it: a prepared test crashes if an allocation fails */
+    bool keeps_objects;  /* geometries that this run has made outlive it */
     bool takes_any;      /* coordinates need not be finite */
     uint8_t result_dims; /* GEOM_Z if an input has it */
     int32_t srid;
@@ -49,7 +50,8 @@ STATUS geos_number(Ctx *cx, const char *what, double *io);
 
 /*
  * Calls `work` with a GEOS context, under the statement's interrupts and memory budget. Afterwards it frees the
- * geometries that were passed to geos_own.
+ * geometries that were passed to geos_own, and all that GEOS has lost. So no object of GEOS may outlive the call,
+ * unless `work` sets g->keeps_objects. Calls do not nest.
  */
 STATUS geos_run(RowCall *r, Status (*work)(Geos *g, void *arg), void *arg);
 

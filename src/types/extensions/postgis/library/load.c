@@ -2,8 +2,10 @@
  * types/extensions/postgis/library/load.c: loads rustdb-spatial.so, which then stays, and reports versions.
  */
 #include <dlfcn.h>
+#include <unistd.h>
 
 #include "os/installed.h"
+#include "os/process.h"
 #include "types/extensions/postgis/library/library_int.h"
 
 static const InstalledPlugin SPATIAL = {
@@ -19,9 +21,19 @@ static Status unusable(Error *err, const char *reason)
     return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
 }
 
+static int keep_descriptor(int fd)
+{
+    fd = os_descriptor_above_standard(fd);
+    if (fd >= os_descriptor_limit(DESCRIPTOR_STATEMENT)) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
 static Status load(Error *err, const SpatialPlugin **out)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], proj_folder[PATH_MAX];
     TRY(os_find_plugin(&SPATIAL, err, path));
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL) {
@@ -32,7 +44,8 @@ static Status load(Error *err, const SpatialPlugin **out)
         dlclose(library);
         return unusable(err, "it belongs to another version of the program");
     }
-    const char *problem = plugin->start(os_installed_path("proj", path) ? path : NULL);
+    const SpatialHost host = {path, os_installed_path("proj", proj_folder) ? proj_folder : NULL, keep_descriptor};
+    const char *problem = plugin->start(&host);
     if (problem != NULL) {
         return unusable(err, problem);
     }

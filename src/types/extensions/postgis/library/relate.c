@@ -26,18 +26,25 @@ static Status cache_new(Ctx *cx, GeosCache **out)
     return ST_OK;
 }
 
+static void destroy_forms(Geos *g, GeosCache *cache)
+{
+    if (cache->prepared != NULL) {
+        GEOS(g, PreparedGeom_destroy, cache->prepared);
+    }
+    if (cache->geometry != NULL) {
+        GEOS(g, Geom_destroy, cache->geometry);
+    }
+    cache->prepared = NULL;
+    cache->geometry = NULL;
+}
+
 void geos_cache_free(GeosCache *cache)
 {
     if (cache == NULL) {
         return;
     }
     Geos g = {.plugin = cache->plugin, .context = cache->plugin->geos_enter(NULL)};
-    if (cache->prepared != NULL) {
-        GEOS(&g, PreparedGeom_destroy, cache->prepared);
-    }
-    if (cache->geometry != NULL) {
-        GEOS(&g, Geom_destroy, cache->geometry);
-    }
+    destroy_forms(&g, cache);
     budget_release(cache->budget, (size_t)cache->held_bytes);
     mem_free(cache->budget, cache, sizeof *cache);
 }
@@ -129,9 +136,8 @@ static Status hold_bytes(Ctx *cx, GeosCache *cache, int64_t more)
     return ST_OK;
 }
 
-static Status answer_question(Geos *g, void *question)
+static Status convert_and_ask(Geos *g, Question *q)
 {
-    Question *q = question;
     GEOSGeometry *b = NULL;
     Geom geom;
     if (q->cache->geometry == NULL) {
@@ -143,6 +149,18 @@ static Status answer_question(Geos *g, void *question)
     const Status st = ask(g, q, b);
     GEOS(g, Geom_destroy, b); /* The meter then has only what stays with `a`. */
     return st == ST_OK && q->repeats ? hold_bytes(g->r->cx, q->cache, g->meter.used_bytes) : st;
+}
+
+/* Unless the forms of `a` stay, they are destroyed within the run, so that it can free what GEOS has lost. */
+static Status answer_question(Geos *g, void *question)
+{
+    Question *q = question;
+    const Status st = convert_and_ask(g, q);
+    g->keeps_objects = q->repeats && st == ST_OK && g->stopped == ST_OK;
+    if (!g->keeps_objects) {
+        destroy_forms(g, q->cache);
+    }
+    return st;
 }
 
 Status geos_relates(RowCall *r, GeosCache **io_cache, GeomRelation relation, Str a, Str b, bool *out)

@@ -125,18 +125,8 @@ typedef struct Repair {
 /* Returns the result of GEOS's MakeValid with these options, or NULL after a failure. */
 static GEOSGeometry *repaired(Geos *g, const GEOSGeometry *input, const Repair *how)
 {
-    g->is_converting = true; /* This one function does not catch exceptions. */
-    GEOSMakeValidParams *params = GEOS(g, MakeValidParams_create);
-    g->is_converting = false;
-    if (params == NULL) {
-        return NULL;
-    }
-    GEOS(g, MakeValidParams_setMethod, params,
-         how->by_structure ? GEOS_MAKE_VALID_STRUCTURE : GEOS_MAKE_VALID_LINEWORK);
-    GEOS(g, MakeValidParams_setKeepCollapsed, params, how->keeps_collapsed);
-    GEOSGeometry *result = GEOS(g, MakeValidWithParams, input, params);
-    GEOS(g, MakeValidParams_destroy, params);
-    return result;
+    return GEOS(g, MakeValidBy, input, how->by_structure ? GEOS_MAKE_VALID_STRUCTURE : GEOS_MAKE_VALID_LINEWORK,
+                how->keeps_collapsed);
 }
 
 static Status give_repaired(Geos *g, void *repair)

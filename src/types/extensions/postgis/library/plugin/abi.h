@@ -14,38 +14,70 @@
 
 #include "types/extensions/postgis/library/geos_wrappers.h"
 
-enum { SPATIAL_ABI_VERSION = 1, SPATIAL_MESSAGE_BYTES = 256 };
+enum { SPATIAL_ABI_VERSION = 2, SPATIAL_MESSAGE_BYTES = 256 };
 
-/* The functions GEOSname_r that the engine calls. They catch all exceptions. */
+/* The lists name the functions GEOSname_r that the engine calls. They catch all exceptions. */
 /* clang-format off */
-#define SPATIAL_GEOS_FUNCTIONS(F) \
-    F(BufferParams_create) F(BufferParams_destroy) F(BufferParams_setEndCapStyle) F(BufferParams_setJoinStyle) \
-    F(BufferParams_setMitreLimit) F(BufferParams_setQuadrantSegments) F(BufferParams_setSingleSided) \
-    F(BufferWithParams) F(ClipByRect) F(Contains) F(ConvexHull) F(CoordSeq_copyFromBuffer) F(CoordSeq_copyToBuffer) \
-    F(CoordSeq_getSize) F(Covers) F(Crosses) F(Difference) F(DifferencePrec) F(Equals) F(Free) F(GeomTypeId) \
+
+/* These take linear time and do not recurse beyond the nesting of a geometry, so they always run in this process. */
+#define SPATIAL_GEOS_ACCESSORS(F) \
+    F(CoordSeq_copyFromBuffer) F(CoordSeq_copyToBuffer) F(CoordSeq_getSize) F(Free) F(GeomTypeId) \
     F(Geom_createCollection) F(Geom_createEmptyLineString) F(Geom_createEmptyPoint) F(Geom_createEmptyPolygon) \
     F(Geom_createLineString) F(Geom_createLinearRing) F(Geom_createPoint) F(Geom_createPolygon) F(Geom_destroy) \
-    F(Geom_getCoordSeq) F(Geom_setPrecision) F(GetCentroid) F(GetExteriorRing) F(GetGeometryN) F(GetInteriorRingN) \
-    F(GetNumGeometries) F(GetNumInteriorRings) F(HasZ) F(Intersection) F(IntersectionPrec) F(Intersects) F(LineMerge) \
-    F(MakeValidParams_create) F(MakeValidParams_destroy) F(MakeValidParams_setKeepCollapsed) \
-    F(MakeValidParams_setMethod) F(MakeValidWithParams) F(Overlaps) F(PointOnSurface) \
-    F(Prepare) F(PreparedContains) F(PreparedContainsProperly) F(PreparedCovers) F(PreparedGeom_destroy) \
-    F(PreparedIntersects) F(RelateBoundaryNodeRule) F(RelatePattern) F(SymDifference) F(SymDifferencePrec) \
-    F(TopologyPreserveSimplify) F(Touches) F(UnaryUnion) F(UnaryUnionPrec) F(Union) F(UnionPrec) F(isEmpty) \
-    F(isSimple) F(isValidDetail) F(isValidReason) F(Buffer) \
+    F(Geom_getCoordSeq) F(GetCentroid) F(GetExteriorRing) F(GetGeometryN) F(GetInteriorRingN) F(GetNumGeometries) \
+    F(GetNumInteriorRings) F(HasZ) F(isEmpty)
+
+/*
+ * These run in a worker process if their inputs are large. arguments.hh has the types of parameters that they may have.
+ * A parameter that multiplies the number of vertices must be known to `weight` in dispatch.cc.
+ */
+#define SPATIAL_GEOS_FUNCTIONS(F) \
+    F(Buffer) F(ClipByRect) F(Contains) F(ConvexHull) F(Covers) F(Crosses) F(Difference) F(DifferencePrec) F(Equals) \
+    F(Geom_setPrecision) F(Intersection) F(IntersectionPrec) F(Intersects) F(LineMerge) F(Overlaps) F(PointOnSurface) \
+    F(RelateBoundaryNodeRule) F(RelatePattern) F(SymDifference) F(SymDifferencePrec) F(TopologyPreserveSimplify) \
+    F(Touches) F(UnaryUnion) F(UnaryUnionPrec) F(Union) F(UnionPrec) F(isSimple) F(isValidDetail) F(isValidReason) \
     F(ConcaveHullOfAny) F(EnclosedPolygons) F(Node) F(Normalized) F(OffsetCurve) F(Snap)
+
+/* These take the result of the table's Prepare. They run in this process if the geometry's index gives the answer. */
+#define SPATIAL_GEOS_PREPARED_TESTS(F) \
+    F(PreparedContains) F(PreparedContainsProperly) F(PreparedCovers) F(PreparedIntersects)
+
 /* clang-format on */
+
+/* What GEOSBufferParams holds besides the segments of a quarter circle. */
+typedef struct BufferStyle {
+    int cap, join;
+    double mitre_limit;
+    bool is_single_sided;
+} BufferStyle;
+
+typedef enum WorkerTrouble {
+    WORKER_UNAVAILABLE, /* this installation or sandbox can have no worker, so the function runs in this process */
+    WORKER_NOT_STARTED, /* for lack of processes, descriptors or memory; the number is an errno */
+    WORKER_OUT_OF_STACK,
+    WORKER_ENDED, /* the number is its signal, or 0 if that is unknown */
+} WorkerTrouble;
 
 /* Accounts for the memory of one thread's work in GEOS, and lets the engine stop that work. */
 typedef struct GeosMeter {
     /*
-     * Called at each of GEOS's checks for interrupts, before an allocation that passes `allowed_bytes`, and before some
-     * others. True makes the running function of GEOS fail.
+     * Called at each of GEOS's checks for interrupts, before an allocation that passes `allowed_bytes`, before some
+     * others, and each millisecond while a worker computes. True makes the running function of GEOS fail.
      */
     bool (*must_stop)(struct GeosMeter *meter, bool is_allocation);
+    /* After any trouble but WORKER_UNAVAILABLE, the running function of GEOS fails. */
+    void (*report)(struct GeosMeter *meter, WorkerTrouble trouble, int number);
     int64_t used_bytes, allowed_bytes;
     char message[SPATIAL_MESSAGE_BYTES]; /* of GEOS's last error */
 } GeosMeter;
+
+/* What the plug-in needs from the engine. */
+typedef struct SpatialHost {
+    const char *plugin_path; /* the worker's program is in the same folder */
+    const char *proj_folder; /* NULL = the system's */
+    /* Returns a descriptor that may stay open, in place of `fd`. Otherwise it closes `fd`, and returns -1. */
+    int (*keep_descriptor)(int fd);
+} SpatialHost;
 
 /* A reference system of PROJ's database. Its code there is its SRID. */
 typedef struct StockSystem {
@@ -59,19 +91,33 @@ typedef struct Transformation Transformation;
 typedef struct SpatialPlugin {
     uint32_t abi_version;
     /*
-     * Initializes both libraries. It must be called first, and any number of threads may do so. A NULL `proj_folder`
-     * means the system's. Returns NULL, or an error message.
+     * Initializes both libraries. It must be called first, and any number of threads may do so. Returns NULL, or an
+     * error message.
      */
-    const char *(*start)(const char *proj_folder);
+    const char *(*start)(const SpatialHost *host);
     const char *(*geos_version)(void);
     const char *(*proj_version)(void);
     const uint64_t *proj_data_bytes; /* of its database and grids, on which results depend too */
 
     /* Sets the calling thread's meter, which may be NULL, and returns its context; NULL = out of memory. */
     GEOSContextHandle_t (*geos_enter)(GeosMeter *meter);
+    /*
+     * Removes the calling thread's meter. If an exception has passed through GEOS since geos_enter, it frees the blocks
+     * that GEOS has allocated since then and still has, unless the caller `keeps_objects` of GEOS.
+     */
+    void (*geos_leave)(bool keeps_objects);
 #define MEMBER(name) __typeof__(GEOS##name##_r) *name; /* NOLINT(bugprone-macro-parentheses) */
+    SPATIAL_GEOS_ACCESSORS(MEMBER)
     SPATIAL_GEOS_FUNCTIONS(MEMBER)
+    SPATIAL_GEOS_PREPARED_TESTS(MEMBER)
+    MEMBER(Prepare)
+    MEMBER(PreparedGeom_destroy)
 #undef MEMBER
+    /* GEOSBufferWithParams_r and GEOSMakeValidWithParams_r, with parameters that a worker can be sent. */
+    GEOSGeometry *(*StyledBuffer)(GEOSContextHandle_t, const GEOSGeometry *, double width, int quarter_segments,
+                                  BufferStyle style);
+    GEOSGeometry *(*MakeValidBy)(GEOSContextHandle_t, const GEOSGeometry *, enum GEOSMakeValidMethods method,
+                                 bool keeps_collapsed);
     __typeof__(GEOSLineMerge_r) *LineMergeDirected; /* NULL before GEOS 3.11 */
 
     const StockSystem *systems; /* sorted by SRID */

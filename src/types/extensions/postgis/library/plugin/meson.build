@@ -1,6 +1,10 @@
-# rustdb-spatial.so, which the engine loads on first use. Its target is in the top file, beside the program's.
+# rustdb-spatial.so, which the engine loads on first use, and its worker rustdb-geos. Their targets are in the top file,
+# beside the program's.
 add_languages('cpp', native: false)
-spatial_plugin_sources = files('meter.cc', 'plugin.cc', 'transformations.cc')
+spatial_worker_sources = files('channel.cc', 'worker_main.cc')
+spatial_plugin_exports = meson.current_source_dir() / 'exports.map'
+spatial_plugin_sources = files('channel.cc', 'dispatch.cc', 'meter.cc', 'plugin.cc', 'redirect.cc', 'transformations.cc',
+  'workers.cc')
 spatial_plugin_sources += custom_target('stock_systems.c',
   output: 'stock_systems.c',
   command: [python, files(meson.project_source_root() / 'tools/gen_reference_systems.py'), '@OUTPUT@',

@@ -1,203 +1,280 @@
 /*
- * types/extensions/postgis/library/plugin/meter.cc: counts GEOS's memory, and stops GEOS for one thread.
+ * types/extensions/postgis/library/plugin/meter.cc: counts GEOS's memory in this process, stops GEOS for one thread, and
+ * frees the blocks that GEOS loses when an exception passes.
  *
- * GEOS has no hook for its allocator. So the entries for new and delete in its libraries' global offset tables are
- * pointed to functions that count, and then call the operators of the process. No other library is affected, a block
- * may be freed by any code, and a thread without a meter notices nothing.
+ * GEOS has no hook for its allocator. So its calls of new and delete are redirected to functions that keep account, and
+ * then call the operators of the process. A block may be freed by any code, and a thread without a meter notices
+ * nothing.
+ *
+ * A block that is left at the end of a run is lost, with two exceptions.
+ *  - It belongs to a function-local static. Blocks are not recorded while one is initialized.
+ *  - Another library has freed it, as libstdc++ does with the buffer of a string. So delete is also redirected in each
+ *    library whose C++ code GEOS can reach. If that is not possible, no block is swept.
  */
+#include <cxxabi.h>
 #include <dlfcn.h>
-#include <link.h>
 #include <malloc.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstring>
 #include <mutex>
 #include <new>
 
+#include "types/extensions/postgis/library/plugin/blocks.hh"
 #include "types/extensions/postgis/library/plugin/plugin.hh"
+#include "types/extensions/postgis/library/plugin/redirect.hh"
 
 namespace
 {
 
 constexpr unsigned ALLOCATIONS_PER_POLL = 64;
 
-thread_local struct {
+struct Run {
     GeosMeter *meter;
+    GEOSContextHandle_t context;
+    Blocks blocks;
     unsigned allocations;
-} current;
+    unsigned statics_in_progress;
+    bool has_thrown;
+};
+
+thread_local Run thread_run;
+
+/* The compiler would look up a shared library's thread-local variable again after each call. */
+Run &current_run()
+{
+    Run *run = &thread_run;
+    __asm__("" : "+r"(run));
+    return *run;
+}
 
 GEOSInterruptCallback *earlier_callback;
+bool can_sweep;
+
+[[noreturn]] void stop(Run &run)
+{
+    run.has_thrown = true;
+    throw std::bad_alloc();
+}
 
 /* GEOS_interruptRequest would stop whichever thread looks first. */
 void check_interrupt()
 {
-    GeosMeter *m = current.meter;
-    if (m != nullptr && m->must_stop(m, false)) {
-        throw std::bad_alloc();
+    Run &run = current_run();
+    if (run.meter != nullptr && run.meter->must_stop(run.meter, false)) {
+        stop(run);
     }
-    if (m == nullptr && earlier_callback != nullptr) {
+    if (run.meter == nullptr && earlier_callback != nullptr) {
         earlier_callback();
     }
 }
 
 void note_error(const char *message, void *)
 {
-    if (current.meter != nullptr) {
-        snprintf(current.meter->message, SPATIAL_MESSAGE_BYTES, "%s", message);
+    Run &run = current_run();
+    if (run.meter != nullptr) {
+        run.has_thrown = true;
+        snprintf(run.meter->message, SPATIAL_MESSAGE_BYTES, "%s", message);
     }
 }
 
-/* ---- counting ---- */
+/* ---- replacements ---- */
 
-template <void *allocate(size_t)> void *counted_new(size_t bytes)
+template <bool is_array> void *allocate(size_t bytes)
 {
-    GeosMeter *m = current.meter;
+    return is_array ? operator new[](bytes) : operator new(bytes);
+}
+
+template <bool is_array> void deallocate(void *block) noexcept
+{
+    is_array ? operator delete[](block) : operator delete(block);
+}
+
+template <bool is_array> void *counted_new(size_t bytes)
+{
+    Run &run = current_run();
+    GeosMeter *m = run.meter;
     if (m == nullptr) {
-        return allocate(bytes);
+        return allocate<is_array>(bytes);
     }
-    m->used_bytes += int64_t(bytes);
-    const bool asks = m->used_bytes > m->allowed_bytes || ++current.allocations % ALLOCATIONS_PER_POLL == 0;
-    const bool stops = asks && m->must_stop(m, true);
-    m->used_bytes -= int64_t(bytes);
-    if (stops) {
-        throw std::bad_alloc();
+    if (m->used_bytes + int64_t(bytes) > m->allowed_bytes || ++run.allocations % ALLOCATIONS_PER_POLL == 0) {
+        m->used_bytes += int64_t(bytes);
+        const bool stops = m->must_stop(m, true);
+        m->used_bytes -= int64_t(bytes);
+        if (stops) {
+            stop(run);
+        }
     }
-    void *block = allocate(bytes);
-    m->used_bytes += int64_t(malloc_usable_size(block));
+    void *block = allocate<is_array>(bytes);
+    const size_t usable_bytes = malloc_usable_size(block);
+    m->used_bytes += int64_t(usable_bytes);
+    if (run.blocks.is_full()) {
+        m->used_bytes += run.blocks.grow();
+    }
+    if (run.statics_in_progress == 0) {
+        run.blocks.add(block, usable_bytes, is_array);
+    }
     return block;
 }
 
-template <void deallocate(void *) noexcept, typename... Size> void counted_delete(void *block, Size...) noexcept
+/* It also stands for the forms with a size, which it ignores. */
+template <bool is_array, bool is_in_geos> void counted_delete(void *block) noexcept
 {
-    if (current.meter != nullptr) {
-        current.meter->used_bytes -= int64_t(malloc_usable_size(block));
+    Run &run = current_run();
+    if (run.meter != nullptr) {
+        const size_t bytes = run.blocks.remove(block);
+        run.meter->used_bytes -= int64_t(bytes == 0 && is_in_geos ? malloc_usable_size(block) : bytes);
     }
-    deallocate(block);
+    deallocate<is_array>(block);
 }
 
-void *replacement_of(const char *symbol)
+/* GEOS catches some of its own exceptions, and tries another way. */
+void *note_exception(size_t bytes) noexcept
 {
-    static const struct {
-        const char *symbol;
-        void *function;
-    } replacements[] = {{"_Znwm", (void *)counted_new < operator new> },
-                         {"_Znam", (void *)counted_new < operator new[]> },
-                          {"_ZdlPv", (void *)counted_delete < operator delete> },
-                           {"_ZdaPv", (void *)counted_delete < operator delete[]> },
-                            {"_ZdlPvm", (void *)counted_delete<operator delete, size_t>},
-                            {"_ZdaPvm", (void *)counted_delete<operator delete[], size_t>}};
-    for (const auto &r : replacements) {
-        if (strcmp(r.symbol, symbol) == 0) {
-            return r.function;
-        }
-    }
-    return nullptr;
+    current_run().has_thrown = true;
+    return abi::__cxa_allocate_exception(bytes);
 }
 
-/* ---- redirecting ---- */
-
-const link_map *library_of(void *address)
+int begin_static(abi::__guard *guard)
 {
-    Dl_info info;
-    void *map = nullptr;
-    return dladdr1(address, &info, &map, RTLD_DL_LINKMAP) != 0 ? static_cast<link_map *>(map) : nullptr;
+    const int must_initialize = abi::__cxa_guard_acquire(guard);
+    current_run().statics_in_progress += must_initialize != 0;
+    return must_initialize;
 }
 
-uintptr_t dynamic_entry(const link_map *library, Elf64_Sxword tag)
+template <bool is_initialized> void end_static(abi::__guard *guard) noexcept
 {
-    const Elf64_Dyn *entry = library->l_ld;
-    while (entry->d_tag != tag && entry->d_tag != DT_NULL) {
-        entry++;
-    }
-    return entry->d_un.d_val;
+    /* Another thread may have begun one before the calls were redirected. */
+    Run &run = current_run();
+    run.statics_in_progress -= run.statics_in_progress > 0;
+    is_initialized ? abi::__cxa_guard_release(guard) : abi::__cxa_guard_abort(guard);
 }
 
-void redirect_table(const link_map *library, Elf64_Sxword table_tag, Elf64_Sxword size_tag)
-{
-    const auto *symbols = reinterpret_cast<const Elf64_Sym *>(dynamic_entry(library, DT_SYMTAB));
-    const auto *names = reinterpret_cast<const char *>(dynamic_entry(library, DT_STRTAB));
-    const auto *table = reinterpret_cast<const Elf64_Rela *>(dynamic_entry(library, table_tag));
-    const size_t n = dynamic_entry(library, size_tag) / sizeof *table;
-    for (size_t i = 0; i < n; i++) {
-        if (void *function = replacement_of(names + symbols[ELF64_R_SYM(table[i].r_info)].st_name)) {
-            *reinterpret_cast<void **>(library->l_addr + table[i].r_offset) = function;
-        }
-    }
-}
+template <bool is_in_geos>
+const Redirection DELETE[] = {{"_ZdlPv", (void *)counted_delete<false, is_in_geos>},
+                              {"_ZdlPvm", (void *)counted_delete<false, is_in_geos>},
+                              {"_ZdaPv", (void *)counted_delete<true, is_in_geos>},
+                              {"_ZdaPvm", (void *)counted_delete<true, is_in_geos>}};
 
-/* Of the pages that the dynamic linker has made read-only after relocating them. */
-bool set_protection(const dl_phdr_info *object, int protection)
-{
-    const uintptr_t page_mask = -uintptr_t(getpagesize());
-    for (const Elf64_Phdr *h = object->dlpi_phdr; h < object->dlpi_phdr + object->dlpi_phnum; h++) {
-        if (h->p_type == PT_GNU_RELRO) {
-            const uintptr_t start = object->dlpi_addr + h->p_vaddr, first = start & page_mask;
-            return mprotect(reinterpret_cast<void *>(first), ((start + h->p_memsz) & page_mask) - first, protection) ==
-                   0;
-        }
-    }
-    return true;
-}
+const Redirection GEOS_ONLY[] = {{"_Znwm", (void *)counted_new<false>},
+                                 {"_Znam", (void *)counted_new<true>},
+                                 {"__cxa_allocate_exception", (void *)note_exception},
+                                 {"__cxa_guard_acquire", (void *)begin_static},
+                                 {"__cxa_guard_release", (void *)end_static<true>},
+                                 {"__cxa_guard_abort", (void *)end_static<false>}};
 
-int redirect_if_wanted(dl_phdr_info *object, size_t, void *wanted)
-{
-    const auto *library = static_cast<const link_map *>(wanted);
-    if (object->dlpi_addr != library->l_addr || !set_protection(object, PROT_READ | PROT_WRITE)) {
-        return 0;
-    }
-    redirect_table(library, DT_JMPREL, DT_PLTRELSZ);
-    redirect_table(library, DT_RELA, DT_RELASZ);
-    return set_protection(object, PROT_READ);
-}
+/* ---- choosing the libraries ---- */
 
-bool redirect(const link_map *library)
+using Libraries = std::vector<Library>;
+
+const Library *library_of(const Libraries &loaded, const void *address)
 {
-    return library != nullptr && dl_iterate_phdr(redirect_if_wanted, const_cast<link_map *>(library)) != 0;
+    const auto found = std::ranges::find_if(loaded, [&](const Library &library) { return library.contains(address); });
+    return found != loaded.end() ? &*found : nullptr;
 }
 
 /* A program that embeds the engine may have an operator new of its own, whose blocks malloc_usable_size must not see. */
-bool new_uses_malloc()
+bool new_uses_malloc(const Libraries &loaded)
 {
-    const link_map *owner = library_of(dlsym(RTLD_DEFAULT, "_Znwm"));
-    return owner != nullptr && (owner == library_of(dlsym(RTLD_DEFAULT, "malloc_usable_size")) ||
-                                strstr(owner->l_name, "libstdc++") != nullptr);
+    const Library *owner = library_of(loaded, dlsym(RTLD_DEFAULT, "_Znwm"));
+    return owner != nullptr && (owner == library_of(loaded, dlsym(RTLD_DEFAULT, "malloc_usable_size")) ||
+                                strstr(owner->path(), "libstdc++") != nullptr);
 }
 
-struct Context {
-    GEOSContextHandle_t handle = nullptr;
-    ~Context()
-    {
-        if (handle != nullptr) {
-            GEOS_finish_r(handle);
+/* Appends each library whose C++ code those in the list can reach. */
+void add_reachable(const Libraries &loaded, std::vector<const Library *> &io_list)
+{
+    for (size_t i = 0; i < io_list.size(); i++) {
+        for (const void *import : io_list[i]->cxx_imports()) {
+            if (std::ranges::any_of(io_list, [&](const Library *known) { return known->contains(import); })) {
+                continue;
+            }
+            if (const Library *library = library_of(loaded, import)) {
+                io_list.push_back(library);
+            }
         }
-        handle = nullptr;
+    }
+}
+
+bool redirect_calls()
+{
+    const Libraries loaded = Library::all();
+    if (!new_uses_malloc(loaded)) {
+        return true;
+    }
+    const Library *c_interface = library_of(loaded, (void *)GEOS_init_r);
+    void *handle = c_interface != nullptr ? dlopen(c_interface->path(), RTLD_NOW | RTLD_NOLOAD) : nullptr;
+    const Library *core =
+        handle != nullptr ? library_of(loaded, dlsym(handle, "_ZN4geos4util9Interrupt7processEv")) : nullptr;
+    if (core == nullptr) {
+        return false;
+    }
+    std::vector reached = {c_interface, core};
+    add_reachable(loaded, reached);
+    const std::span geos = std::span(reached).first(2), others = std::span(reached).subspan(2);
+    can_sweep = std::ranges::all_of(others, [](const Library *l) { return l->binds_as_plugin(DELETE<false>); }) &&
+                std::ranges::all_of(others, [](const Library *l) { return l->redirect(DELETE<false>); });
+    return std::ranges::all_of(geos,
+                               [](const Library *l) { return l->redirect(DELETE<true>) && l->redirect(GEOS_ONLY); });
+}
+
+/* Frees what a thread has for GEOS when the thread ends. */
+struct ThreadEnd {
+    ~ThreadEnd()
+    {
+        Run &run = current_run();
+        GEOS_finish_r(run.context);
+        run.blocks.release();
+        run = {};
     }
 };
+
+[[gnu::noinline]] bool open_context(Run &run)
+try {
+    static std::mutex mutex; /* GEOS_init_r writes a global flag. */
+    const std::lock_guard lock(mutex);
+    run.context = GEOS_init_r();
+    GEOSContext_setErrorMessageHandler_r(run.context, note_error, nullptr);
+    static thread_local const ThreadEnd thread_end;
+    return true;
+} catch (const std::bad_alloc &) {
+    return false;
+}
 
 } // namespace
 
 bool meter::start()
-{
+try {
     earlier_callback = GEOS_interruptRegisterCallback(check_interrupt);
-    const link_map *c_interface = library_of((void *)GEOS_init_r);
-    void *handle = c_interface != nullptr ? dlopen(c_interface->l_name, RTLD_NOW | RTLD_NOLOAD) : nullptr;
-    return !new_uses_malloc() || (handle != nullptr && redirect(c_interface) &&
-                                  redirect(library_of(dlsym(handle, "_ZN4geos4util9Interrupt7processEv"))));
+    return redirect_calls();
+} catch (const std::bad_alloc &) {
+    return false;
 }
 
 GEOSContextHandle_t meter::enter(GeosMeter *meter)
-try {
-    static thread_local Context context;
-    if (context.handle == nullptr) {
-        static std::mutex mutex; /* GEOS_init_r writes a global flag. */
-        const std::lock_guard lock(mutex);
-        context.handle = GEOS_init_r();
-        GEOSContext_setErrorMessageHandler_r(context.handle, note_error, nullptr);
+{
+    Run &run = current_run();
+    if (run.context == nullptr && !open_context(run)) {
+        return nullptr;
     }
-    current.meter = meter;
-    return context.handle;
-} catch (const std::bad_alloc &) {
-    return nullptr;
+    run.meter = meter;
+    run.has_thrown = false;
+    return run.context;
+}
+
+void meter::leave(bool keeps_objects)
+{
+    Run &run = current_run();
+    run.meter = nullptr;
+    if (run.has_thrown && can_sweep && !keeps_objects) {
+        run.blocks.each(
+            [](const Blocks::Entry &e) { e.is_array ? deallocate<true>(e.block) : deallocate<false>(e.block); });
+    }
+    run.blocks.clear();
+}
+
+GeosMeter *meter::of_thread()
+{
+    return current_run().meter;
 }

@@ -2,43 +2,51 @@
  * types/extensions/postgis/library/plugin/plugin.cc: the only symbol that rustdb-spatial.so exports.
  */
 #include "types/extensions/postgis/library/plugin/plugin.hh"
+#include "types/extensions/postgis/library/plugin/workers.hh"
 
 /* tools/gen_reference_systems.py writes these. */
 extern "C" const StockSystem stock_systems[];
 extern "C" const uint32_t stock_system_count;
 
-static const char *start(const char *proj_folder)
+static const char *start(const SpatialHost *host)
 {
-    static const char *const problem = !meter::start()                        ? "GEOS's memory cannot be counted"
-                                       : !transformations::start(proj_folder) ? "PROJ cannot open its file proj.db"
-                                                                              : nullptr;
+    static const char *const problem = [host]() -> const char * {
+        workers::start(*host);
+        return !meter::start()                              ? "GEOS's memory cannot be counted"
+               : !transformations::start(host->proj_folder) ? "PROJ cannot open its file proj.db"
+                                                            : nullptr;
+    }();
     return problem;
 }
 
-#if GEOS_VERSION_MAJOR == 3 && GEOS_VERSION_MINOR < 11
-#define GEOSLineMergeDirected_r nullptr
-#endif
-#define MEMBER(name) .name = GEOS##name##_r,
+static SpatialPlugin make_table() noexcept
+{
+    SpatialPlugin table = {};
+    table.abi_version = SPATIAL_ABI_VERSION;
+    table.start = start;
+    table.geos_version = GEOSversion;
+    table.proj_version = transformations::version;
+    table.proj_data_bytes = &transformations::data_bytes;
+    table.geos_enter = meter::enter;
+    table.geos_leave = meter::leave;
+#define MEMBER(name) table.name = GEOS##name##_r;
+    SPATIAL_GEOS_ACCESSORS(MEMBER)
+#undef MEMBER
+    dispatch::fill(table);
+    table.systems = stock_systems;
+    table.n_systems = &stock_system_count;
+    table.find = transformations::find;
+    table.create = transformations::create;
+    table.release = transformations::release;
+    table.transform = transformations::transform;
+    table.ellipsoid = transformations::ellipsoid;
+    table.geodesic_init = geod_init;
+    table.geodesic_inverse = geod_inverse;
+    table.geodesic_direct = geod_direct;
+    table.polygon_init = geod_polygon_init;
+    table.polygon_add = geod_polygon_addpoint;
+    table.polygon_compute = geod_polygon_compute;
+    return table;
+}
 
-extern "C" __attribute__((visibility("default"))) const SpatialPlugin rdb_spatial = {
-    .abi_version = SPATIAL_ABI_VERSION,
-    .start = start,
-    .geos_version = GEOSversion,
-    .proj_version = transformations::version,
-    .proj_data_bytes = &transformations::data_bytes,
-    .geos_enter = meter::enter,
-    SPATIAL_GEOS_FUNCTIONS(MEMBER).LineMergeDirected = GEOSLineMergeDirected_r,
-    .systems = stock_systems,
-    .n_systems = &stock_system_count,
-    .find = transformations::find,
-    .create = transformations::create,
-    .release = transformations::release,
-    .transform = transformations::transform,
-    .ellipsoid = transformations::ellipsoid,
-    .geodesic_init = geod_init,
-    .geodesic_inverse = geod_inverse,
-    .geodesic_direct = geod_direct,
-    .polygon_init = geod_polygon_init,
-    .polygon_add = geod_polygon_addpoint,
-    .polygon_compute = geod_polygon_compute,
-};
+extern "C" __attribute__((visibility("default"))) const SpatialPlugin rdb_spatial = make_table();

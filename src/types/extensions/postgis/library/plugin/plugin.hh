@@ -13,7 +13,19 @@ bool start();
 
 /* Sets the calling thread's meter, which may be NULL, and returns its GEOS context, or NULL without memory. */
 GEOSContextHandle_t enter(GeosMeter *meter);
+
+/* Removes the calling thread's meter, and frees the blocks that GEOS has lost. See SpatialPlugin.geos_leave. */
+void leave(bool keeps_objects);
+
+/* Returns the calling thread's meter, or NULL. */
+GeosMeter *of_thread();
 } // namespace meter
+
+namespace dispatch
+{
+/* Fills in the functions of GEOS that choose between this process and a worker. */
+void fill(SpatialPlugin &table);
+} // namespace dispatch
 
 namespace transformations
 {
