@@ -718,7 +718,11 @@ static Status run_for_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, 
     }
     const bool may_change = subplan_reserve(s->plan) != NULL && !s->known;
     const PageMark since = may_change ? page_mark(e->cx) : (PageMark){0};
+    const bool is_new = !s->known;
     TRY(one_value(e, s));
+    if (is_new && s->plan->n_params == 0) {
+        long_cache_note_answer(&e->long_values);
+    }
     *out = s->answer;
     if (may_change) {
         count_run(e, s, since);

@@ -6,7 +6,11 @@
 #include "expr/eval_int.h"
 #include "expr/long_serial.h"
 
-typedef enum Period { PERIOD_BATCH = 1, PERIOD_PARAMETERS, PERIOD_CACHE_ENTRY } Period;
+typedef enum Period {
+    PERIOD_BATCH = 1,
+    PERIOD_PARAMETERS,
+    PERIOD_OF_CACHE
+} Period; /* the last: an entry, or answers */
 
 static uint64_t serial_of(Period period, uint64_t number)
 {
@@ -38,11 +42,15 @@ uint64_t step_arg_serial(const FnCtx *fx, unsigned arg, const StrView *value)
     if (row >= (values->kind == VEC_CONSTANT ? 1 : s->capacity)) {
         return ARG_SERIAL_NONE;
     }
+    const LongCache *cache = s->env->long_values;
+    if (t->kind == STEP_SUBPLAN && t->nargs == 0 && cache != NULL && cache->answers_serial != 0) {
+        return serial_of(PERIOD_OF_CACHE, cache->answers_serial);
+    }
     if (t->row_free) {
         return serial_of(PERIOD_PARAMETERS, t->kind == STEP_CONST ? 0 : s->env_serial);
     }
     if (unread != NULL && unread != values && vec_is_long_ref(unread, (uint32_t)row)) {
-        return serial_of(PERIOD_CACHE_ENTRY, long_value_serial(value));
+        return serial_of(PERIOD_OF_CACHE, long_value_serial(value));
     }
     return serial_of(PERIOD_BATCH, s->batch);
 }

@@ -7,12 +7,15 @@
 
 #include "access/long/long_compress.h"
 #include "access/heap/rows_ahead.h"
+#include "base/minmax.h"
+#include "base/rng.h"
 #include "base/try.h"
 #include "expr/long_serial.h"
 #include "os/thread.h"
 #include "txn/long_read.h"
 
 enum { SECRET_BYTES = 16, UNPINNED_BYTES_MAX = 4 << 20, PINS_ARENA_BYTES = 1024 };
+enum { DROPPED_PLACES = 512, RECURRING_BYTES_MAX = 64 << 20 };
 
 /* ---- references ---- */
 
@@ -142,6 +145,11 @@ static uint64_t next_serial(void)
     return atomic_fetch_add_explicit(&last, 1, memory_order_relaxed) + 1; /* Relaxed: it only has to be unique. */
 }
 
+void long_cache_note_answer(LongCache *c)
+{
+    c->answers_serial = next_serial();
+}
+
 uint64_t long_value_serial(const StrView *value)
 {
     ASSERT(value->len > STRVIEW_INLINE);
@@ -157,6 +165,9 @@ static void drop_entries(LongCache *c, bool pinned_too)
             continue;
         }
         *link = entry->next;
+        if (c->dropped != NULL) {
+            c->dropped[mix64(entry->place) % DROPPED_PLACES] = entry->place;
+        }
         (void)u64map_remove(&c->by_place, entry->place, NULL);
         mem_free(c->budget, entry, sizeof *entry + entry->len);
     }
@@ -172,6 +183,30 @@ void long_cache_clear(LongCache *c)
         drop_entries(c, true);
         c->generation++;
     }
+    if (c->dropped != NULL) {
+        mem_free(c->budget, c->dropped, DROPPED_PLACES * sizeof *c->dropped);
+        c->dropped = NULL;
+        c->recurring_bytes = 0;
+    }
+}
+
+/* Drops the unpinned entries if they have too many bytes. The value at `place` is about to be read. */
+static void make_room(LongCache *c, uint64_t place, uint32_t len)
+{
+    if (c->dropped != NULL && c->dropped[mix64(place) % DROPPED_PLACES] == place) {
+        c->recurring_bytes = MIN(c->recurring_bytes + len, (size_t)RECURRING_BYTES_MAX);
+    }
+    if (c->unpinned_bytes <= UNPINNED_BYTES_MAX) {
+        return;
+    }
+    const bool is_plentiful = budget_surplus(c->budget) > c->unpinned_bytes;
+    if (is_plentiful && c->unpinned_bytes <= UNPINNED_BYTES_MAX + c->recurring_bytes) {
+        return;
+    }
+    if (c->dropped == NULL && is_plentiful) { /* Without this memory, the cache only does not grow. */
+        c->dropped = mem_alloc0(c->budget, DROPPED_PLACES * sizeof *c->dropped);
+    }
+    drop_entries(c, false);
 }
 
 static void count_pages(const LongCache *c, const LongRef *ref, PageMark since)
@@ -202,9 +237,7 @@ static Status find_entry(LongCache *c, const LongRef *ref, bool is_prefix, LongE
         *out_entry = (LongEntry *)(uintptr_t)known;
         return ST_OK;
     }
-    if (c->unpinned_bytes > UNPINNED_BYTES_MAX) {
-        drop_entries(c, false);
-    }
+    make_room(c, place, len);
     LongEntry *entry = mem_alloc(c->budget, sizeof *entry + len);
     if (entry == NULL) {
         return ctx_nomem(c->cx, len);

@@ -59,7 +59,8 @@ STATUS long_refs_refuse(Ctx *cx, const HeapLayout *l, const uint16_t *columns, c
 
 /*
  * The values that one execution has read. A value stays while it is pinned, and a few megabytes stay longer. So a value
- * that a filter, a projection and the client all need is read once, and so is one that a join repeats. For one thread.
+ * that a filter, a projection and the client all need is read once, and so is one that a join repeats. If a join
+ * alternates between more values than stay, the cache grows while memory is plentiful. For one thread.
  */
 typedef struct LongCache {
     Ctx *cx;
@@ -69,10 +70,16 @@ typedef struct LongCache {
     U64Map by_place;
     struct LongEntry *entries;
     size_t unpinned_bytes;
-    uint64_t generation; /* rises when it is cleared */
+    size_t recurring_bytes;  /* of values that had to be read again; so many more may stay unpinned */
+    uint64_t *dropped;       /* the places of some entries that were dropped, by their hashes; NULL = none yet */
+    uint64_t generation;     /* rises when it is cleared */
+    uint64_t answers_serial; /* see long_cache_note_answer; 0 = there was no answer */
 } LongCache;
 /* Frees all values, pinned or not. The cache can be used again. */
 void long_cache_clear(LongCache *c);
+
+/* Notes that a subquery without parameters has a new answer. Until the next call, all such answers keep their bytes. */
+void long_cache_note_answer(LongCache *c);
 
 /* What one user of a cache has read. All zero at first. */
 typedef struct LongPins {

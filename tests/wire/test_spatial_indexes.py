@@ -231,6 +231,25 @@ def similar_operands_are_told_apart():
                 assert rows_of(f"""select bool_and((select array_agg(b.i) from notched b where {test.format(area, "b.p")})
                     = array[a.i]), bool_and({test.format(area, "a.p")})
                     from (select * from notched, generate_series(1, 6) n order by {order}) a""") == [[b"t", b"t"]], area
+    c.query("""set plan_cache_mode = force_generic_plan; prepare missed as select count(*), min(b.i) from notched b,
+        generate_series(1, 4) where not ST_Covers((select ST_Reverse(g) from notched where i = $1), b.p)""")
+    for i in 1, 2, 3, 2, 1:
+        assert rows_of(f"execute missed ({i})") == [[b"4", b"%d" % i]]
+
+
+def alternating_operands_are_read_once():
+    """Together the polygons are larger than the cache of long values is at first, and than work_mem."""
+    c.query(f"""create table wide as select i, ST_Translate({star(60000, 1e6)}, i, 0) g from generate_series(0, 7) i;
+        create table dots as select i % 8 i, ST_Point(i, i) g from generate_series(1, 1600) i; analyze wide, dots""")
+
+    def pages(sql):
+        plan = plan_of(sql, "set local work_mem = '1MB'", "analyze, buffers")
+        assert "temp" not in plan, plan
+        return sum(map(int, re.findall(r"\d+", re.search(r"Buffers: .*", plan)[0])))
+
+    once = pages("select sum(ST_NPoints(g)) from wide")
+    for join in "join wide w on w.i = d.i and", "left join wide w on":
+        assert pages(f"select count(*) from dots d {join} ST_Within(d.g, w.g)") < 5 * once, join
 
 
 with server.Server(sys.argv[1]) as s:
@@ -238,4 +257,5 @@ with server.Server(sys.argv[1]) as s:
     c.query("create extension postgis")
     tap.run(operators_of_geometry, functions_of_geometry, geography_at_the_poles_and_the_antimeridian, built_in_shapes,
             partitions_updates_and_frozen_rows, plans_follow_the_sizes, points_in_areas_are_exact,
-            repeated_operands_give_the_same_answers, similar_operands_are_told_apart)
+            repeated_operands_give_the_same_answers, similar_operands_are_told_apart,
+            alternating_operands_are_read_once)

@@ -11,6 +11,7 @@
 #include "exec/join/box_search.h"
 #include "exec/sort/sorter.h"
 #include "expr/failure.h"
+#include "expr/long_ref.h"
 #include "plan/box_condition.h"
 
 enum { FIRST, LAST, HIGH = FIRST, LOW = LAST };
@@ -213,17 +214,35 @@ static Status make_tree(Band *b)
     return ST_OK;
 }
 
+/* The rows of a band of boxes may hold references, so their ends are computed in slices that are bounded in bytes. */
+static Status add_slices(Band *b, const Chunk *page, bool *out_ok)
+{
+    Chunk slice = *page;
+    ASSERT(page->sel == NULL);
+    for (uint32_t i = 0; i < page->count; i++) {
+        page->sel_words[i] = (uint16_t)i;
+    }
+    for (uint32_t at = 0; at < page->count && *out_ok; at += slice.sel_count) {
+        slice.sel = page->sel_words + at;
+        slice.sel_count = expr_slice_rows(b->ends.state, page, slice.sel, page->count - at, UINT32_MAX);
+        TRY(evaluate(&b->ends, &slice, out_ok));
+        if (*out_ok) {
+            TRY(add_rows(b, &slice));
+        }
+    }
+    return ST_OK;
+}
+
 static Status sort_rows(Band *b, RowReader *right, bool *out_sorted)
 {
     Chunk *rows;
     rows_read_again(right);
     TRY(rows_read(right, &rows));
     for (*out_sorted = true; rows != NULL;) {
-        TRY(evaluate(&b->ends, rows, out_sorted));
+        TRY(add_slices(b, rows, out_sorted));
         if (!*out_sorted) {
             return ST_OK;
         }
-        TRY(add_rows(b, rows));
         TRY(rows_read(right, &rows));
     }
     rows_clear(right->rows);

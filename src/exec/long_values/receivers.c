@@ -10,6 +10,7 @@
 #include "exec/parallel/gather.h"
 #include "exec/repeat/keyed_scan.h"
 #include "exec/window/window_hashed.h"
+#include "plan/box_condition.h"
 #include "plan/walk.h"
 
 typedef struct Receiver {
@@ -77,10 +78,17 @@ static ExprVisit note_column(void *arg, const Expr *e)
     return e->kind == EXPR_NULL_TEST && e->args[0]->kind == EXPR_COLUMN ? EXPR_SKIP : EXPR_DESCEND;
 }
 
-/* A join's condition reads the values of the pairs that reach it, unless a loop tests each row against all others. */
+/*
+ * A join's condition reads the values of the pairs that reach it, unless a loop tests each row against all others. A
+ * join of boxes also reads for itself the shapes of which it builds its tree, so that it keeps references to them.
+ */
 static bool reads_for_itself(const Physical *node, const PhysicalExprs *exprs)
 {
     const PhysicalJoin *j = &node->u.join;
+    if (node->kind == PHYSICAL_NESTED_LOOP && band_is_of_boxes(j->band) &&
+        (exprs == &j->condition || exprs == &j->band->ends)) {
+        return true;
+    }
     const bool finds_pairs = node->kind == PHYSICAL_HASH_JOIN || node->kind == PHYSICAL_MERGE_JOIN ||
                              (node->kind == PHYSICAL_NESTED_LOOP && (j->restarts || j->fallback != NULL));
     return finds_pairs && (exprs == &j->condition || (j->fallback != NULL && exprs == &j->fallback->u.join.condition));

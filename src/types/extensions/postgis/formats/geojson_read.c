@@ -65,6 +65,7 @@ static Status read_coordinates(JsonReader *j, Str *io_text, unsigned depth, Geom
     if (!loose_open(io_text, '[')) {
         return invalid(j, "\"coordinates\" must be arrays, nested as the type requires");
     }
+    const bool had_z = j->has_z;
     while (loose_next(io_text)) {
         Geom *part = NULL;
         if (io->kind == GEOM_LINE) {
@@ -76,6 +77,7 @@ static Status read_coordinates(JsonReader *j, Str *io_text, unsigned depth, Geom
     }
     if (io->kind == GEOM_POLYGON) {
         drop_empty_rings(io);
+        j->has_z = io->n > 0 ? j->has_z : had_z;
     }
     return ST_OK;
 }

@@ -11,7 +11,7 @@
 #include "types/extensions/postgis/measures/edges.h"
 #include "types/extensions/postgis/measures/tournament.h"
 
-enum { NO_CLUSTER = -1, ROUNDS_MAX = 1000 };
+enum { NO_CLUSTER = -1, ROUNDS_MAX = 1000, DIRECT_CENTRES_MAX = 48 };
 
 typedef struct Member {
     Vec3 place; /* first, so that an edge's `a` points to its member */
@@ -26,7 +26,9 @@ typedef struct Centre {
     Vec3 place; /* first, as in Member */
     Vec3 sum;
     double weight, radius;
+    double clearance; /* half the distance to the nearest other centre: a member within it stays */
     const Member *farthest;
+    const struct Centre *neighbour; /* NULL: not known */
 } Centre;
 
 typedef struct Partition {
@@ -115,7 +117,7 @@ static Status seed(Clustering *c, uint32_t k)
     TRY(tournament_init(&c->r, &s.farthest, c->n_members));
     TRY(index_places(c, c->n_members, place_of_member, &members));
     for (const Member *next = pair[0]; c->n_centres < k && reach > 0;) {
-        c->centres[c->n_centres++].place = next->place;
+        c->centres[c->n_centres++] = (Centre){.place = next->place};
         TRY(edges_search(&members, &(EdgeSearch){bounds_of(&next->place, 1), &reach, offer_last_centre, &s}));
         const uint32_t winner = tournament_winner(&s.farthest);
         reach = -s.farthest.keys[winner];
@@ -127,8 +129,8 @@ static Status seed(Clustering *c, uint32_t k)
 /* ---- rounds ---- */
 
 typedef struct Choice {
-    const Member *member;
-    const Centre *nearest;
+    Vec3 place;
+    const Centre *excluded, *nearest;
     double distance;
 } Choice;
 
@@ -136,9 +138,23 @@ static Status offer_centre(void *choice, const Edge *e)
 {
     Choice *best = choice;
     const Centre *centre = (const Centre *)e->a;
-    const double distance = v3_distance(best->member->place, centre->place);
-    if (distance < best->distance || (distance == best->distance && centre < best->nearest)) {
-        *best = (Choice){best->member, centre, distance};
+    const double distance = v3_distance(best->place, centre->place);
+    if (centre != best->excluded &&
+        (distance < best->distance || (distance == best->distance && centre < best->nearest))) {
+        best->nearest = centre;
+        best->distance = distance;
+    }
+    return ST_OK;
+}
+
+/* Improves the choice until no centre is nearer. */
+static Status choose_centre(const Clustering *c, EdgeTree *centres, Choice *io)
+{
+    if (c->n_centres > DIRECT_CENTRES_MAX) {
+        return edges_search(centres, &(EdgeSearch){bounds_of(&io->place, 1), &io->distance, offer_centre, io});
+    }
+    for (uint32_t i = 0; i < c->n_centres; i++) {
+        TRY(offer_centre(io, &centres->root.edges[i]));
     }
     return ST_OK;
 }
@@ -150,19 +166,29 @@ static Status assign(Clustering *c, bool *out_has_changed)
     EdgeTree centres;
     TRY(index_places(c, c->n_centres, place_of_centre, &centres));
     *out_has_changed = false;
-    for (uint32_t i = 0; i < c->n_centres; i++) {
-        c->centres[i].radius = 0;
+    for (Centre *centre = c->centres; centre < c->centres + c->n_centres; centre++) {
+        /* The search begins with the neighbour that the centre had in the last round. */
+        Choice other = {centre->place, centre, centre->neighbour, HUGE_VAL};
+        other.distance = other.nearest != NULL ? v3_distance(centre->place, other.nearest->place) : HUGE_VAL;
+        TRY(choose_centre(c, &centres, &other));
+        centre->neighbour = other.nearest;
+        centre->clearance = other.distance / 2;
+        centre->radius = 0;
     }
     for (uint32_t i = 0; i < c->n_members; i++) {
         Member *m = c->members[i];
-        Choice best = {m, &c->centres[m->cluster], v3_distance(m->place, c->centres[m->cluster].place)};
-        TRY(edges_search(&centres, &(EdgeSearch){bounds_of(&m->place, 1), &best.distance, offer_centre, &best}));
-        *out_has_changed |= best.nearest != &c->centres[m->cluster];
+        const Centre *own = &c->centres[m->cluster];
+        Choice best = {m->place, own, own, v3_distance(m->place, own->place)};
+        if (best.distance >= own->clearance) {
+            TRY(choose_centre(c, &centres, &best));
+        }
+        *out_has_changed |= best.nearest != own;
         m->cluster = (int32_t)(best.nearest - c->centres);
         if (best.distance > best.nearest->radius) {
             c->centres[m->cluster].radius = best.distance;
             c->centres[m->cluster].farthest = m;
         }
+        TRY(ctx_work(c->r.cx, WORK_NODE));
     }
     arena_rewind(c->r.arena, mark);
     return ST_OK;
@@ -172,7 +198,7 @@ static Status assign(Clustering *c, bool *out_has_changed)
 static void move_centres(Clustering *c)
 {
     for (uint32_t i = 0; i < c->n_centres; i++) {
-        c->centres[i] = (Centre){.place = c->centres[i].place};
+        c->centres[i] = (Centre){.place = c->centres[i].place, .neighbour = c->centres[i].neighbour};
     }
     for (uint32_t i = 0; i < c->n_members; i++) {
         const Member *m = c->members[i];
@@ -206,7 +232,7 @@ static bool split_wide_clusters(Clustering *c, double radius_max)
     const uint32_t n = c->n_centres;
     for (uint32_t i = 0; i < n && c->n_centres < c->n_members; i++) {
         if (c->centres[i].radius > radius_max) {
-            c->centres[c->n_centres++].place = c->centres[i].farthest->place;
+            c->centres[c->n_centres++] = (Centre){.place = c->centres[i].farthest->place};
         }
     }
     return c->n_centres > n;
