@@ -4,6 +4,9 @@
  * Two lists, each newest first: the chunks that small objects are cut from, and the large objects with a chunk of
  * their own. A mark is a position in both, so a rewind frees from the head of each list down to the mark.
  *
+ * An object that grows or is shared (arena_large.h) has a *link* in the second list, so it can move or outlive the
+ * arena without a change to the list or to a mark.
+ *
  * With RDB_ARENA_MALLOC every object is large: it is its own malloc and the bump list stays empty.
  */
 #include <stdarg.h>
@@ -11,12 +14,28 @@
 #include <string.h>
 
 #include "base/allocator.h"
+#include "base/arena_large.h"
 #include "base/mem.h"
 
 struct ArenaChunk {
     ArenaChunk *older;
-    size_t bytes; /* with this header */
+    size_t bytes; /* with this header; 0 in a Link */
 };
+
+typedef struct Link {
+    ArenaChunk chunk;
+    const Arena *arena;
+    size_t bytes; /* counted in the arena's total_bytes for the object */
+    struct Growing *growing; /* NULL: the object is shared */
+    BlockHold hold;
+} Link;
+
+/* Stands before an object that grows in a block of its own. */
+typedef struct Growing {
+    _Alignas(16) Link *link;
+} Growing;
+
+enum { GROWING_BYTES_MIN = 4096 }; /* Smaller objects grow by copying. */
 
 enum { CHUNK_MAX = 1024 * 1024, CHUNK_MIN = 256, CHUNK_HEAD = sizeof(struct ArenaChunk) };
 enum { HUGE_CHUNKS_FROM = 8 * ALLOCATOR_MAPPED_BYTES }; /* an arena of this size goes on in chunks of huge pages */
@@ -46,12 +65,26 @@ void arena_init(Arena *a, Budget *budget, size_t chunk_bytes)
     a->chunk_bytes = a->first_bytes;
 }
 
+static __attribute__((noinline)) void free_link(Arena *a, Link *link)
+{
+    a->total_bytes -= sizeof *link + link->bytes;
+    if (link->growing != NULL) {
+        mem_free(a->budget, link->growing, link->bytes);
+    }
+    block_release(&link->hold);
+    mem_free(a->budget, link, sizeof *link);
+}
+
 static void free_down_to(Arena *a, ArenaChunk **list, const ArenaChunk *stop)
 {
     while (*list != stop) {
         ArenaChunk *c = *list;
         ASSERT(c != NULL); /* else the mark belongs to another arena or to something rewound already */
         *list = c->older;
+        if (UNLIKELY(c->bytes == 0)) {
+            free_link(a, (Link *)c);
+            continue;
+        }
         a->total_bytes -= c->bytes;
         mem_free(a->budget, c, c->bytes);
     }
@@ -245,4 +278,129 @@ char *arena_printf(Arena *a, const char *fmt, ...)
         va_end(ap);
     }
     return p;
+}
+
+/* ---- objects that grow or are shared ---- */
+
+/* Puts a copy of `link` into the list. Without memory it returns NULL, and the object stays the caller's. */
+static Link *add_link(Arena *a, Link link)
+{
+    Link *added = mem_alloc(a->budget, sizeof *added);
+    if (added != NULL) {
+        *added = link;
+        added->chunk = (ArenaChunk){.older = a->large};
+        added->arena = a;
+        a->large = &added->chunk;
+        a->total_bytes += sizeof link + link.bytes;
+    }
+    return added;
+}
+
+size_t arena_grown_size(size_t bytes, size_t needed_bytes)
+{
+    const size_t base = bytes > needed_bytes / 2 ? bytes : needed_bytes;
+    const size_t size = base + (base < GROWING_BYTES_MIN ? base : base < SHARED_BYTES_MIN ? base / 2 : base / 8);
+    return size > needed_bytes ? size : needed_bytes;
+}
+
+static void *alloc_growing(Arena *a, size_t bytes)
+{
+    Growing *growing = mem_alloc(a->budget, sizeof *growing + bytes);
+    if (growing == NULL) {
+        return NULL;
+    }
+    growing->link = add_link(a, (Link){.bytes = sizeof *growing + bytes, .growing = growing});
+    if (growing->link == NULL) {
+        mem_free(a->budget, growing, sizeof *growing + bytes);
+        return NULL;
+    }
+    return growing + 1;
+}
+
+static void *resize_growing(Arena *a, Link *link, size_t bytes)
+{
+    Growing *growing = mem_realloc(a->budget, link->growing, link->bytes, sizeof *growing + bytes);
+    if (growing == NULL) {
+        return NULL;
+    }
+    a->total_bytes += sizeof *growing + bytes - link->bytes;
+    link->bytes = sizeof *growing + bytes;
+    link->growing = growing;
+    return growing + 1;
+}
+
+void *arena_grow(Arena *a, void *p, size_t old_bytes, size_t new_bytes)
+{
+    ASSERT(old_bytes <= new_bytes && new_bytes <= SIZE_MAX / 2);
+    if (old_bytes >= GROWING_BYTES_MIN) {
+        Growing *growing = (Growing *)p - 1;
+        ASSERT(growing->link->growing == growing);
+        if (growing->link->arena == a) {
+            return resize_growing(a, growing->link, new_bytes);
+        }
+    }
+    void *larger = new_bytes < GROWING_BYTES_MIN ? arena_alloc(a, new_bytes) : alloc_growing(a, new_bytes);
+    if (larger != NULL && old_bytes > 0) {
+        memcpy(larger, p, old_bytes);
+    }
+    return larger;
+}
+
+/* Makes `hold` the arena's, or releases it. */
+static bool add_hold(Arena *a, BlockHold hold)
+{
+    if (add_link(a, (Link){.bytes = hold.bytes, .hold = hold}) == NULL) {
+        block_release(&hold);
+        return false;
+    }
+    return true;
+}
+
+void *arena_alloc_value(Arena *a, size_t bytes)
+{
+    if (LIKELY(bytes < SHARED_BYTES_MIN)) {
+        return arena_alloc(a, bytes);
+    }
+    BlockHold hold;
+    void *p = mem_alloc(a->budget, bytes);
+    if (p == NULL) {
+        return NULL;
+    }
+    if (!block_share(a->budget, p, bytes, &hold)) {
+        mem_free(a->budget, p, bytes);
+        return NULL;
+    }
+    return add_hold(a, hold) ? p : NULL;
+}
+
+const char *arena_keep_value(Arena *a, const char *p, size_t len)
+{
+    BlockHold hold;
+    if (len >= SHARED_BYTES_MIN && block_hold(a->budget, p, len, &hold)) {
+        return add_hold(a, hold) ? p : NULL;
+    }
+    char *copy = arena_alloc_value(a, len);
+    if (copy != NULL && len > 0) {
+        memcpy(copy, p, len);
+    }
+    return copy;
+}
+
+const char *arena_take_text(Arena *a, StrBuf *b)
+{
+    BlockHold hold;
+    const Str text = strbuf_share(b, &hold);
+    const char *kept = hold.block != NULL ? arena_keep_value(a, text.p, text.len + 1) : arena_strndup(a, text.p, text.len);
+    block_release(&hold);
+    return kept;
+}
+
+bool arena_holds_shared(const Arena *a)
+{
+    for (const ArenaChunk *c = a->large; c != NULL; c = c->older) {
+        if (c->bytes == 0 && ((const Link *)c)->growing == NULL) {
+            return true;
+        }
+    }
+    return false;
 }

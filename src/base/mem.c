@@ -13,6 +13,8 @@
 
 #include "base/allocator.h"
 #include "base/guard.h"
+#include "base/mem_int.h"
+#include "base/small_client.h"
 
 enum { MAPPED_ALIGN = 4096 };
 enum { GROUP_RESERVE_PART = 16 }; /* This part of a group's limit is left to its modest members. */
@@ -57,6 +59,7 @@ bool budget_leaks_expected(const Budget *b)
 }
 
 static void give_back(Budget *b, size_t bytes);
+static void note_peak(Budget *b);
 
 void budget_done(Budget *b)
 {
@@ -87,7 +90,7 @@ static bool take_unused(Budget *b, size_t bytes)
 /* May it draw `bytes`, which b->drawn includes already, from a reserve? */
 static bool is_modest(const Budget *b, size_t bytes)
 {
-    return (b->share == BUDGET_OF_CLIENT ? load(&b->drawn) : bytes) <= BUDGET_MODEST_BYTES;
+    return budget_weight(b, bytes) <= BUDGET_MODEST_BYTES;
 }
 
 static bool raise_within(_Atomic size_t *counter, size_t bytes, size_t limit)
@@ -102,11 +105,17 @@ static bool raise_within(_Atomic size_t *counter, size_t bytes, size_t limit)
     return true;
 }
 
+/* How far the calling thread may pass b's limit. Without a lock it gets half, so the rest is there for those with one. */
+static size_t credit(const Budget *b)
+{
+    const BudgetRelief *relief = atomic_load(&b->relief);
+    return relief == NULL ? 0 : load(&relief->credit_bytes) / (guard_thread.holds > 0 ? 1 : 2);
+}
+
 /* The limit for a charge of the calling thread. */
 static size_t limit_with_credit(const Budget *b)
 {
-    const BudgetRelief *relief = atomic_load(&b->relief);
-    return load(&b->limit) + (relief != NULL && guard_thread.holds > 0 ? load(&relief->credit_bytes) : 0);
+    return load(&b->limit) + credit(b);
 }
 
 /* Raises drawn by `bytes` unless that passes the limit (M2). */
@@ -136,6 +145,25 @@ static void lower_drawn(Budget *b, size_t bytes)
     }
 }
 
+bool budget_count_below(Budget *b, const Budget *top, size_t bytes)
+{
+    for (Budget *level = b; level != top; level = level->parent) {
+        if (!raise_drawn(level, bytes)) {
+            budget_uncount_below(b, level, bytes);
+            return false;
+        }
+    }
+    return true;
+}
+
+void budget_uncount_below(Budget *b, const Budget *top, size_t bytes)
+{
+    for (; b != top; b = b->parent) {
+        note_peak(b);
+        lower_drawn(b, bytes);
+    }
+}
+
 static size_t less(size_t a, size_t b)
 {
     return a > b ? a - b : 0;
@@ -146,22 +174,29 @@ static size_t room(const Budget *b)
     return less(load(&b->limit), load(&b->drawn));
 }
 
-/* The part of the parent's reserve that b may not take with a draw of `bytes`. */
+/* The part of the parent's reserve and credit that b may not take with a draw of `bytes`. */
 static size_t left_to_others(const Budget *b, size_t bytes)
 {
     const size_t reserve = load(&b->parent->reserve);
     if (b->share == BUDGET_OF_CLIENTS && bytes <= BUDGET_QUANTUM) {
         return reserve / 8; /* so a connection can be told that there is no memory for its session */
     }
-    return is_modest(b, bytes) ? reserve / 4 : reserve;
+    if (is_modest(b, bytes)) {
+        return reserve / 4;
+    }
+    const bool may_use_credit = guard_thread.holds > 0 || budget_weight(b, bytes) <= BUDGET_SMALL_CLIENT_BYTES;
+    return reserve + (may_use_credit ? 0 : credit(b->parent));
 }
 
-/* After b has refused a charge for the n-th time: is another attempt worth while? Others may take the room first. */
-static bool is_relieved(const Budget *b, unsigned n, size_t bytes, size_t leave)
+/*
+ * After b has refused a charge for the n-th time: is another attempt worth while? Others may take the room first.
+ * `asker` is the child that draws on b, or b itself.
+ */
+static bool is_relieved(const Budget *b, const Budget *asker, unsigned n, size_t bytes, size_t leave)
 {
     enum { ATTEMPTS_MAX = 8 };
     BudgetRelief *relief = atomic_load(&b->relief);
-    return relief != NULL && n < ATTEMPTS_MAX && relief->make_room(relief, b, bytes, leave);
+    return relief != NULL && n < ATTEMPTS_MAX && relief->make_room(relief, asker, bytes, leave);
 }
 
 static bool charge_leaving(Budget *b, size_t bytes, size_t leave)
@@ -182,9 +217,8 @@ static bool charge_parent(Budget *b, size_t bytes)
     if (b->share == BUDGET_ESSENTIAL) {
         return budget_charge(b->parent, bytes);
     }
-    const size_t leave = left_to_others(b, bytes);
-    for (unsigned n = 1; !charge_leaving(b->parent, bytes, leave); n++) {
-        if (!is_relieved(b->parent, n, bytes, leave)) {
+    for (unsigned n = 1; !charge_leaving(b->parent, bytes, left_to_others(b, bytes)); n++) {
+        if (!is_relieved(b->parent, b, n, bytes, left_to_others(b, bytes))) {
             return false;
         }
     }
@@ -213,7 +247,7 @@ static void limit_retained(Budget *b)
 static bool draw(Budget *b, size_t bytes)
 {
     for (unsigned n = 1; !raise_drawn(b, bytes); n++) {
-        if (!is_relieved(b, n, bytes, 0)) {
+        if (!is_relieved(b, b, n, bytes, 0)) {
             return false;
         }
     }

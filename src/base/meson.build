@@ -8,6 +8,7 @@ base_sources = files(
   'map.c',
   'mem.c',
   'rng.c',
+  'shared_block.c',
   'sort.c',
   'status.c',
   'str.c',

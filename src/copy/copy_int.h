@@ -17,6 +17,7 @@
 #define RDB_SESSION_COPY_INT_H
 
 #include "base/map.h"
+#include "base/shared_block.h"
 #include "base/try.h"
 #include "copy/copy.h"
 #include "os/temp.h"
@@ -163,6 +164,7 @@ typedef struct CopyFrom {
 
 typedef struct CopyTo {
     StrBuf out;
+    BlockHold long_row; /* the last row, if it has moved out of `out` to be sent without a copy */
     StrBuf value;
     StrBuf converted; /* one field in the encoding of the output */
     const Chunk *chunk;

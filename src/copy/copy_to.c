@@ -195,6 +195,7 @@ static Status put_value(Copy *c, const CopyColumn *col, const void *value)
     }
     case OID_TEXT:
     case OID_VARCHAR:
+    case OID_JSON:
     case OID_BPCHAR: return put_field(c, strview_str(value), col->flags & COPY_FORCE_QUOTE);
     default: break;
     }
@@ -288,6 +289,7 @@ static Status read_parquet(Copy *c, Str *out_data)
 static Status read_row(Copy *c, Str *out_data)
 {
     CopyTo *to = &c->to;
+    block_release(&to->long_row);
     strbuf_reset(&to->out);
     *out_data = (Str){"", 0};
     if (to->ended) {
@@ -310,8 +312,11 @@ static Status read_row(Copy *c, Str *out_data)
     } else if (c->o.format == COPY_BINARY) {
         TRY(copy_binary_out(c, NULL, 0));
     }
-    *out_data = strbuf_str(&to->out);
-    return to->out.failed ? ctx_nomem(&c->s->cx, to->out.len) : ST_OK;
+    if (to->out.failed) {
+        return ctx_nomem(&c->s->cx, to->out.len);
+    }
+    *out_data = strbuf_share(&to->out, &to->long_row);
+    return ST_OK;
 }
 
 Status copy_read(Copy *c, Str *out_data)
@@ -353,6 +358,7 @@ void copy_to_done(Copy *c)
 {
     parquet_writer_free(c->to.parquet);
     c->to.parquet = NULL;
+    block_release(&c->to.long_row);
     strbuf_done(&c->to.out);
     strbuf_done(&c->to.value);
     strbuf_done(&c->to.converted);

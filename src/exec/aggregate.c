@@ -22,6 +22,7 @@
  */
 #include "exec/aggregate.h"
 
+#include "base/shared_block.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/long_values/computed.h"
@@ -772,6 +773,17 @@ static STATUS give_workers_groups(Op *op, ExecAnswer *out_answer)
     return ST_OK;
 }
 
+/* Frees large states as soon as their results are made, before the operators above build on those. */
+static void free_given_states(AggregateState *s)
+{
+    if (s->completed.total_bytes >= SHARED_BYTES_MIN) {
+        arena_reset(&s->completed);
+    }
+    if (s->states.total_bytes >= SHARED_BYTES_MIN && s->at == s->groups.tuples.count) {
+        arena_reset(&s->states);
+    }
+}
+
 static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     AggregateState *s = op->state;
@@ -818,6 +830,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     *out_answer = EXEC_OUTPUT;
     st = st != ST_OK ? st : aggregate_next_groups(op, &s->out);
+    free_given_states(s);
     op->out = s->out;
     for (uint32_t i = 0; st == ST_OK && i < s->node->n_keys + s->node->n_calls; i++) {
         op_note_computed(op, i);

@@ -19,7 +19,7 @@ Status row_text(RowWriter *w, const Chunk *chunk, uint32_t row, uint32_t column,
         *out_text = (Str){0};
         return ST_OK;
     }
-    if (type->oid == OID_TEXT || type->oid == OID_VARCHAR || type->oid == OID_BPCHAR) {
+    if (type->oid == OID_TEXT || type->oid == OID_VARCHAR || type->oid == OID_BPCHAR || type->oid == OID_JSON) {
         *out_text = strview_str(vec_at(v, row));
         return ST_OK;
     }

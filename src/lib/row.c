@@ -3,6 +3,7 @@
  */
 #include "lib/lib_int.h"
 
+#include "base/arena_large.h"
 #include "types/numeric/numeric.h"
 
 /* ---- columns ---- */
@@ -155,7 +156,8 @@ static const char *written(rdb_stmt *t, int column, const void *p, bool binary, 
         }
         text = strbuf_str(&t->text);
     }
-    char *copy = arena_strndup(&t->texts, text.p, text.len);
+    const char *copy =
+        type_is_text(type->oid) ? arena_strndup(&t->texts, text.p, text.len) : arena_take_text(&t->texts, &t->text);
     if (copy == NULL) {
         conn_fail(t->conn, ST_OUT_OF_MEMORY, "out of memory");
         return NULL;

@@ -2,10 +2,11 @@
  * net/outq.c: chunks and gate ranges of the output queue.
  *
  * Memory: a chunk is freed when its last byte has left, but the one being filled, which is reused when it empties. A
- * connection with nothing to send keeps no chunk.
+ * connection with nothing to send keeps no chunk. A shared block is not copied: a chunk holds it, and is full at once.
  */
 #include <string.h>
 
+#include "base/shared_block.h"
 #include "net/outq.h"
 
 struct OutChunk {
@@ -13,7 +14,8 @@ struct OutChunk {
     uint32_t size; /* of data */
     uint32_t used; /* filled up to here */
     uint32_t sent; /* sent up to here */
-    char data[];
+    BlockHold hold; /* of the shared block that `data` is; empty if the data follows this struct */
+    char *data;
 };
 
 enum { RANGES_MIN = 8 };
@@ -26,13 +28,17 @@ void outq_init(OutQueue *q, Budget *budget)
 
 static size_t chunk_bytes(const OutChunk *c)
 {
-    return sizeof *c + c->size;
+    return sizeof *c + (c->hold.block == NULL ? c->size : 0);
 }
 
 static void free_chunk(OutQueue *q, OutChunk *c)
 {
-    q->held_bytes -= chunk_bytes(c);
-    mem_free(q->budget, c, chunk_bytes(c));
+    const size_t bytes = chunk_bytes(c);
+    if (UNLIKELY(c->hold.block != NULL)) {
+        block_release(&c->hold);
+    }
+    q->held_bytes -= bytes;
+    mem_free(q->budget, c, bytes);
 }
 
 static void free_chunks(OutQueue *q, OutChunk *from)
@@ -81,19 +87,8 @@ static uint32_t next_chunk_size(const OutQueue *q, size_t wanted)
     return (uint32_t)(size < 2 * OUTQ_CHUNK_BYTES_MIN ? OUTQ_CHUNK_BYTES_MIN : size) - (uint32_t)sizeof(OutChunk);
 }
 
-/* A new tail, for `wanted` bytes or a part of them. Inlined, it would make each message save registers. */
-static MUST_CHECK __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t wanted)
+static void link_chunk(OutQueue *q, OutChunk *c)
 {
-    uint32_t size = next_chunk_size(q, wanted);
-    const bool greedy = q->held_bytes > BUDGET_MODEST_BYTES && budget_room(q->budget) < size;
-    OutChunk *c = greedy ? NULL : mem_alloc(q->budget, sizeof *c + size);
-    if (c == NULL) {
-        q->failed = true;
-        return false;
-    }
-    c->next = NULL;
-    c->size = size;
-    c->used = c->sent = 0;
     q->held_bytes += chunk_bytes(c);
     if (q->tail != NULL) {
         q->tail->next = c;
@@ -101,6 +96,55 @@ static MUST_CHECK __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t w
         q->head = c;
     }
     q->tail = c;
+}
+
+/*
+ * Chunks are small enough for the engine's reserve, which a long queue must leave to others. Near the reserve it tries
+ * a charge that is too large for it, and so waits for room as a statement does.
+ */
+static bool may_grow(const OutQueue *q, size_t bytes)
+{
+    const size_t probe_bytes = BUDGET_MODEST_BYTES + 4 * BUDGET_QUANTUM;
+    if (q->held_bytes <= BUDGET_MODEST_BYTES || budget_room(q->budget) >= bytes) {
+        return true;
+    }
+    if (!budget_charge(q->budget, probe_bytes)) {
+        return false;
+    }
+    budget_release(q->budget, probe_bytes);
+    return true;
+}
+
+/* A new tail, for `wanted` bytes or a part of them. Inlined, it would make each message save registers. */
+static MUST_CHECK __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t wanted)
+{
+    uint32_t size = next_chunk_size(q, wanted);
+    OutChunk *c = may_grow(q, size) ? mem_alloc(q->budget, sizeof *c + size) : NULL;
+    if (c == NULL) {
+        q->failed = true;
+        return false;
+    }
+    *c = (OutChunk){.size = size, .data = (char *)(c + 1)};
+    link_chunk(q, c);
+    return true;
+}
+
+/* Appends the bytes without a copy, if they are a shared block. Returns whether it has. */
+static __attribute__((noinline)) bool append_shared(OutQueue *q, const void *p, size_t bytes)
+{
+    BlockHold hold;
+    if (q->failed || bytes > UINT32_MAX || !block_hold(q->budget, p, bytes, &hold)) {
+        return false;
+    }
+    OutChunk *c = mem_alloc(q->budget, sizeof *c);
+    if (c == NULL) {
+        block_release(&hold);
+        return false;
+    }
+    char *data = (char *)(uintptr_t)p; /* NOLINT(performance-no-int-to-ptr): a full chunk is only read */
+    *c = (OutChunk){.size = (uint32_t)bytes, .used = (uint32_t)bytes, .hold = hold, .data = data};
+    link_chunk(q, c);
+    q->end += bytes;
     return true;
 }
 
@@ -117,6 +161,9 @@ void outq_append(OutQueue *q, const void *p, size_t bytes)
 {
     const char *from = p;
     mark(q);
+    if (UNLIKELY(bytes >= SHARED_BYTES_MIN) && append_shared(q, p, bytes)) {
+        return;
+    }
     while (bytes > 0 && !q->failed) {
         if ((q->tail == NULL || q->tail->used == q->tail->size) && !add_chunk(q, bytes)) {
             return;

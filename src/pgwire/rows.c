@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/guard.h"
+#include "base/shared_block.h"
 #include "base/work.h"
 #include "pgwire/pgwire_int.h"
 
@@ -37,6 +38,7 @@ static ColumnForm text_form(const ValueType *t)
     case OID_TEXT:
     case OID_VARCHAR:
     case OID_BPCHAR:
+    case OID_JSON:
     case OID_NAME: return FORM_BYTES;
     default: return FORM_OUT;
     }
@@ -52,6 +54,8 @@ static ColumnForm binary_form(const ValueType *t)
     case OID_TEXT:
     case OID_VARCHAR:
     case OID_BPCHAR:
+    case OID_JSON:
+    case OID_BYTEA:
     case OID_NAME: return FORM_BYTES;
     default: return FORM_SEND;
     }
@@ -123,6 +127,19 @@ static void put_integer(Reply *r, int64_t v)
     reply_value(r, from, (size_t)(end - from));
 }
 
+/* A long text goes to the output queue without a copy, and leaves the buffer empty. */
+static void put_buffer(Reply *r, StrBuf *buffer)
+{
+    if (LIKELY(buffer->len < SHARED_BYTES_MIN)) {
+        reply_value(r, buffer->p, buffer->len);
+        return;
+    }
+    BlockHold hold;
+    const Str text = strbuf_share(buffer, &hold);
+    reply_value(r, text.p, text.len);
+    block_release(&hold);
+}
+
 /* Through the type's own function; `fx` has the statement's facts. */
 static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, const ValueType *t, const void *value)
 {
@@ -131,7 +148,7 @@ static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
         st = err_set(fx->cx->err, ST_OUT_OF_MEMORY, NULL);
     }
     if (st == ST_OK) {
-        reply_value(r, text->p, text->len);
+        put_buffer(r, text);
     }
     strbuf_reset(text); /* frees it after a long value */
     return st;
@@ -145,13 +162,13 @@ static Status put_converted(Reply *r, FnCtx *fx, StrBuf *text, const ValueType *
     if (st == ST_OK && text->failed) {
         st = ctx_nomem(fx->cx, text->len);
     }
-    Str out = strbuf_str(text);
-    if (st == ST_OK && ascii_prefix(out) < out.len) {
-        st = converter_from_utf8(fx->facts->client_converter, fx->cx, out, &converted);
-        out = strbuf_str(&converted);
+    StrBuf *out = text;
+    if (st == ST_OK && ascii_prefix(strbuf_str(text)) < text->len) {
+        st = converter_from_utf8(fx->facts->client_converter, fx->cx, strbuf_str(text), &converted);
+        out = &converted;
     }
     if (st == ST_OK) {
-        reply_value(r, out.p, out.len);
+        put_buffer(r, out);
     }
     strbuf_done(&converted);
     strbuf_reset(text); /* the next value expects it empty */

@@ -1,6 +1,7 @@
 /*
  * plpgsql/value.c: variables, and assignment to them.
  */
+#include "base/arena_large.h"
 #include "base/minmax.h"
 #include "plpgsql/run.h"
 #include "session/trigger/trigger_call.h"
@@ -16,7 +17,7 @@ Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
     if (len <= cell->capacity) {
         memmove(cell->bytes, text->ptr, text->ptr == cell->bytes ? 0 : len);
     } else {
-        const size_t capacity = (size_t)len + len / 2;
+        const size_t capacity = (size_t)len + len / (len < SHARED_BYTES_MIN ? 2 : 8);
         char *bytes = mem_alloc(&run->s->budget, capacity);
         if (bytes == NULL) {
             return ctx_nomem(&run->s->cx, capacity);

@@ -3,6 +3,8 @@
  */
 #include "types/func.h"
 
+#include "base/shared_block.h"
+#include "base/try.h"
 #include "types/array/array.h"
 #include "types/io.h"
 #include "types/json/json_cast.h"
@@ -284,25 +286,40 @@ static void conversion(FnCall *call, const ValueType *from, const ValueType *to,
     call->args[0] = *from;
 }
 
+/* Casts one value. A long text is a shared block, which the input function of a text type need not copy. */
+static inline Status io_cast(FnCtx *fx, const void *value, StrBuf *buffer, Arena *heap, void *out)
+{
+    const ValueType *from = &fx->call->args[0];
+    const Oid to = fx->call->result.oid;
+    const bool is_own_text =
+        (from->oid == OID_JSON || from->oid == OID_TEXT) && (to == OID_JSON || to == OID_JSONB || to == OID_TEXT);
+    BlockHold hold = {0};
+    strbuf_reset(buffer);
+    if (!is_own_text) {
+        TRY(type_out(fx, from, value, buffer));
+    }
+    if (buffer->failed) {
+        return ctx_nomem(fx->cx, buffer->len);
+    }
+    const Str text = is_own_text                      ? strview_str(value)
+                     : buffer->len < SHARED_BYTES_MIN ? strbuf_str(buffer)
+                                                      : strbuf_share(buffer, &hold);
+    const Status st = type_in(fx, &fx->call->result, text, heap, out);
+    if (UNLIKELY(hold.block != NULL)) {
+        block_release(&hold);
+    }
+    return st != ST_OK ? st : ctx_work(fx->cx, 4 * text.len);
+}
+
 /* Text form of every value read as the other type: CoerceViaIO. */
 KERNEL_FN(k_io_cast)
 {
-    const ValueType *from = &fx->call->args[0];
-    const ValueType *to = &fx->call->result;
     StrBuf text;
     strbuf_init(&text, fx->cx->budget);
     Status st = ST_OK;
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         uint32_t row = sel_row(sel, i);
-        strbuf_reset(&text);
-        st = type_out(fx, from, vec_at(args[0], row), &text);
-        if (st == ST_OK && text.failed) {
-            st = ctx_nomem(fx->cx, text.len);
-        }
-        if (st == ST_OK) {
-            st = type_in(fx, to, strbuf_str(&text), &out->heap, vec_at(out, row));
-        }
-        st = st != ST_OK ? st : ctx_work(fx->cx, 4 * text.len);
+        st = io_cast(fx, vec_at(args[0], row), &text, &out->heap, vec_at(out, row));
         if (st != ST_OK) {
             fx->error_row = row;
         }

@@ -3,6 +3,7 @@
  */
 #include "types/io_functions.h"
 
+#include "types/heap_text.h"
 #include "types/kernels.h"
 
 KERNEL_FN(k_input)
@@ -25,7 +26,7 @@ static Status written(FnCtx *fx, Writer *writer, const void *value, Arena *heap,
     StrBuf text;
     strbuf_init(&text, fx->cx->budget);
     Status st = writer(fx, fn_arg_type(fx->call, 0), value, &text);
-    if (st == ST_OK && (text.failed || !heap_str(heap, text.p, text.len, out))) {
+    if (st == ST_OK && !heap_take_text(heap, &text, out)) {
         st = ctx_nomem(fx->cx, text.len);
     }
     strbuf_done(&text);

@@ -68,6 +68,7 @@ types_sources = files(
   'uuid.c',
   'vector.c',
   'agg/agg.c',
+  'agg/agg_array.c',
   'agg/agg_json.c',
   'agg/agg_list.c',
   'agg/agg_numeric.c',

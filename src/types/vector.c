@@ -1,6 +1,7 @@
 /*
  * types/vector.c: vectors and chunks (see vector.h).
  */
+#include "base/arena_large.h"
 #include "types/vector.h"
 
 enum { HEAP_CHUNK_BYTES = 4096, ONE_ROW_HEAP_CHUNK_BYTES = 640 };
@@ -45,7 +46,7 @@ bool heap_str(Arena *heap, const char *p, size_t len, StrView *out)
 {
     ASSERT(len <= VALUE_BYTES_MAX);
     if (len > STRVIEW_INLINE) {
-        p = arena_copy(heap, p, len);
+        p = LIKELY(len < SHARED_BYTES_MIN) ? arena_copy(heap, p, len) : arena_keep_value(heap, p, len);
         if (p == NULL) {
             return false;
         }

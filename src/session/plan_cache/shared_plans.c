@@ -6,6 +6,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/arena_large.h"
 #include "session/plan_cache/validation.h"
 
 enum { BYTES_MAX = 64 << 20, BUCKET_MAX = 32 };
@@ -56,7 +57,8 @@ static bool can_leave(const Session *s, const CachedText *slot, const PlanKey *n
         /* Partitions are bound on first use, through the session's view of the catalog. */
         const bool needs_session = p->logical->hierarchies != NULL || p->physical->arena.budget != &s->budget;
         const bool is_reusable = !p->logical->reads_source && !p->has_folded_routine;
-        if (is_in_use || needs_session || !is_reusable || !plan_key_same_names(&p->key, now)) {
+        const bool is_movable = !arena_holds_shared(&p->arena) && !arena_holds_shared(&p->physical->arena);
+        if (is_in_use || needs_session || !is_reusable || !is_movable || !plan_key_same_names(&p->key, now)) {
             return false;
         }
     }

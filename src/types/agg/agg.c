@@ -1,8 +1,9 @@
 /*
  * types/agg/agg.c: aggregate functions (see agg.h): which there are, how states are driven; counts, extreme values, bits.
  *
- * Families share a state. Sums and what is made of them stand in agg_sum.c, functions that keep every row in agg_list.c.
+ * Families share a state. Sums and what is made of them stand in agg_sum.c, functions that keep every row in agg_list.c and agg_array.c.
  */
+#include "base/arena_large.h"
 #include "types/agg/agg_batch.h"
 #include "base/try.h"
 #include "types/agg/agg_int.h"
@@ -65,8 +66,8 @@ static Status extreme_keep(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s
     }
     const StrView *str = v;
     if (str->len > s->cap) {
-        uint32_t cap = str->len < 32 ? 64 : str->len * 2;
-        char *buf = arena_alloc(arena, cap);
+        uint32_t cap = str->len < 32 ? 64 : (uint32_t)arena_grown_size(s->cap, str->len);
+        char *buf = arena_grow(arena, s->buf, s->cap, cap);
         if (buf == NULL) {
             return ctx_nomem(fx->cx, cap);
         }
@@ -420,7 +421,8 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
         const Extension *x = extension_of(fn->oid);
         def = x->find_aggregate != NULL ? x->find_aggregate(fn->name) : NULL;
         def = def != NULL ? def : agg_sum_find(fn->name, &c);
-        def = def != NULL ? def : agg_list_find(fn->name, &c);
+        def = def != NULL ? def : agg_list_find(fn->name);
+        def = def != NULL ? def : agg_array_find(fn->name, &c);
         def = def != NULL ? def : agg_json_find(fn->name);
         def = def != NULL ? def : agg_range_find(fn->name);
         def = def != NULL || nargs != 2 ? def : agg_pair_find(fn->name);

@@ -75,7 +75,8 @@ Status agg_bytes_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void
 
 /* The function of that name over the type of c->args[0], or NULL. They may ask for another form of argument and result. */
 const AggDef *agg_sum_find(const char *name, AggCall *c);     /* sums, averages, variances: agg_sum.c */
-const AggDef *agg_list_find(const char *name, AggCall *c);    /* string_agg, array_agg: agg_list.c */
+const AggDef *agg_list_find(const char *name);                /* string_agg, xmlagg: agg_list.c */
+const AggDef *agg_array_find(const char *name, AggCall *c);   /* array_agg: agg_array.c */
 const AggDef *agg_ordered_find(const char *name, AggCall *c); /* of ordered sets: agg_ordered.c */
 const AggDef *agg_user_find(AggCall *c);                      /* of a UserFn: agg_user.c */
 const AggDef *agg_json_find(const char *name);                /* agg_json.c */

@@ -1,10 +1,10 @@
 /*
  * types/agg/agg_user.c: aggregates that users define: a transition function, called row by row, and a final function.
  *
- * A state of variable length lies in a buffer that at least doubles when it grows, so a group takes no more of the arena
- * than a few times its largest state.
+ * A state of variable length lies in a buffer that grows in place, so a group takes little more of the arena than its
+ * largest state.
  */
-#include "base/minmax.h"
+#include "base/arena_large.h"
 #include "base/try.h"
 #include "types/agg/agg_int.h"
 #include "types/user_fn.h"
@@ -42,12 +42,13 @@ static Status store(FnCtx *fx, const UserAggregate *a, Arena *arena, const void 
         return ST_OK;
     }
     if (view->len > s->capacity) {
-        const uint32_t capacity = MAX(view->len, 2 * s->capacity);
-        s->buffer = arena_alloc(arena, capacity);
-        s->capacity = s->buffer != NULL ? capacity : 0;
-    }
-    if (s->buffer == NULL) {
-        return ctx_nomem(fx->cx, view->len);
+        const uint32_t capacity = (uint32_t)arena_grown_size(s->capacity, view->len);
+        char *buffer = arena_grow(arena, s->buffer, s->capacity, capacity);
+        if (buffer == NULL) {
+            return ctx_nomem(fx->cx, capacity);
+        }
+        s->buffer = buffer;
+        s->capacity = capacity;
     }
     memmove(s->buffer, strview_ptr(view), view->len);
     *view = strview_make(s->buffer, view->len);

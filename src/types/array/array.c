@@ -3,9 +3,13 @@
  */
 #include "types/array/array.h"
 
+#include "base/arena_large.h"
 #include "base/rng.h"
+#include "base/try.h"
 #include "base/work.h"
+#include "types/array/array_parts.h"
 #include "types/io.h"
+#include "types/text/text_part.h"
 
 enum { HEAD_BYTES = 8, FLAG_NULLS = 1 };
 
@@ -63,18 +67,17 @@ void array_builder_init(ArrayBuilder *b, Arena *arena, Oid elem)
 
 static bool builder_grow(ArrayBuilder *b)
 {
-    uint32_t cap = b->cap == 0 ? 16 : b->cap * 2;
-    size_t width = phys_bytes((PhysType)b->elem_phys);
-    char *values = arena_alloc(b->arena, cap * width);
-    bool *nulls = arena_alloc(b->arena, cap);
-    if (values == NULL || nulls == NULL) {
+    const size_t width = phys_bytes((PhysType)b->elem_phys);
+    const uint32_t cap = b->cap == 0 ? 16 : (uint32_t)(arena_grown_size(b->cap * width, (b->cap + 1) * width) / width);
+    char *values = arena_grow(b->arena, b->values, b->cap * width, cap * width);
+    if (values == NULL) {
         return false;
     }
-    if (b->n > 0) {
-        memcpy(values, b->values, b->n * width);
-        memcpy(nulls, b->nulls, b->n);
-    }
     b->values = values;
+    bool *nulls = arena_grow(b->arena, b->nulls, b->cap, cap);
+    if (nulls == NULL) {
+        return false;
+    }
     b->nulls = nulls;
     b->cap = cap;
     return true;
@@ -157,41 +160,74 @@ static Status put_values(const ArrayBuilder *b, Ctx *cx, char *p)
     return ST_OK;
 }
 
+Status array_too_large(Error *err)
+{
+    return err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "array size exceeds the maximum allowed (%u)", VALUE_BYTES_MAX);
+}
+
+/*
+ * Allocates a value with the element type and shape of `parts`, and writes its head. It has `null_bytes` of zeroed null
+ * bits, at *out_nulls, and behind them `value_bytes` that the caller fills.
+ */
+static Status begin_value(Ctx *cx, const ArrayParts *parts, size_t null_bytes, size_t value_bytes, Arena *heap,
+                          Str *out_value, char **out_nulls)
+{
+    const int ndim = parts->ndim;
+    const size_t len = HEAD_BYTES + (size_t)ndim * 8 + null_bytes + value_bytes;
+    uint32_t n;
+    if (len > VALUE_BYTES_MAX) {
+        return array_too_large(cx->err);
+    }
+    TRY(array_check_shape(cx->err, ndim, parts->dims, parts->lower, &n)); /* an upper bound must fit an integer */
+    char *p = arena_alloc_value(heap, len);
+    if (p == NULL) {
+        return ctx_nomem(cx, len);
+    }
+    store_u32(p, parts->elem);
+    store_u16(p + 4, (uint16_t)ndim);
+    store_u16(p + 6, null_bytes > 0 ? FLAG_NULLS : 0);
+    for (int i = 0; i < ndim; i++) {
+        store_u32(p + HEAD_BYTES + 4 * i, (uint32_t)parts->dims[i]);
+        store_u32(p + HEAD_BYTES + 4 * (ndim + i), (uint32_t)parts->lower[i]);
+    }
+    *out_value = (Str){p, len};
+    *out_nulls = p + HEAD_BYTES + 8 * ndim;
+    memset(*out_nulls, 0, null_bytes);
+    return ST_OK;
+}
+
 Status array_builder_finish_dims(ArrayBuilder *b, Ctx *cx, int ndim, const int32_t *dims, const int32_t *lower,
                                  Arena *heap, StrView *out)
 {
     size_t null_bytes = b->has_nulls ? (b->n + 7) / 8 : 0;
     size_t value_bytes =
         b->elem_phys == P_STR ? (size_t)b->n * 4 + b->bytes : (size_t)b->n * phys_bytes((PhysType)b->elem_phys);
-    size_t len = HEAD_BYTES + (size_t)ndim * 8 + null_bytes + value_bytes;
-    if (len > VALUE_BYTES_MAX) {
-        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "array size exceeds the maximum allowed (%u)",
-                       VALUE_BYTES_MAX);
-    }
-    uint32_t n;
-    Status shape = array_check_shape(cx->err, ndim, dims, lower, &n); /* an upper bound must fit an integer */
-    if (shape != ST_OK) {
-        return shape;
-    }
-    char *p = heap_bytes(heap, len);
-    if (p == NULL) {
-        return ctx_nomem(cx, len);
-    }
-    store_u32(p, b->elem);
-    store_u16(p + 4, (uint16_t)ndim);
-    store_u16(p + 6, b->has_nulls ? FLAG_NULLS : 0);
-    for (int i = 0; i < ndim; i++) {
-        store_u32(p + HEAD_BYTES + 4 * i, (uint32_t)dims[i]);
-        store_u32(p + HEAD_BYTES + 4 * (ndim + i), (uint32_t)lower[i]);
-    }
-    char *at = p + HEAD_BYTES + 8 * ndim;
-    memset(at, 0, null_bytes);
+    const ArrayParts shape = {.elem = b->elem, .ndim = ndim, .dims = dims, .lower = lower};
+    Str value = {0};
+    char *at = NULL;
+    TRY(begin_value(cx, &shape, null_bytes, value_bytes, heap, &value, &at));
     for (uint32_t i = 0; i < b->n && b->has_nulls; i++) {
         at[i / 8] = (char)(at[i / 8] | (b->nulls[i] ? 1 << (i % 8) : 0));
     }
     Status st = put_values(b, cx, at + null_bytes);
-    *out = strview_make(p, (uint32_t)len);
+    *out = strview_make(value.p, (uint32_t)value.len);
     return st;
+}
+
+Status array_of_parts(Ctx *cx, const ArrayParts *parts, Arena *heap, StrView *out)
+{
+    uint32_t n = 0;
+    Str value = {0};
+    char *at = NULL;
+    TRY(array_check_shape(cx->err, parts->ndim, parts->dims, parts->lower, &n));
+    const size_t null_bytes = parts->nulls.len > 0 ? (n + 7) / 8 : 0;
+    ASSERT(parts->nulls.len <= null_bytes);
+    TRY(begin_value(cx, parts, null_bytes, parts->values.len + parts->bytes.len, heap, &value, &at));
+    TRY(text_copy(cx, at, parts->nulls));
+    TRY(text_copy(cx, at + null_bytes, parts->values));
+    TRY(text_copy(cx, at + null_bytes + parts->values.len, parts->bytes));
+    *out = strview_make(value.p, (uint32_t)value.len);
+    return ST_OK;
 }
 
 Status array_check_shape(Error *err, int ndim, const int32_t *dims, const int32_t *lower, uint32_t *out_n)

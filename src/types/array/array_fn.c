@@ -2,6 +2,7 @@
  * types/array/array_fn.c: functions on arrays: their shape, joining, searching, as text.
  */
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/kernels.h"
 #include "types/array/record.h"
 #include "types/text/text_format.h"
@@ -402,7 +403,7 @@ KERNEL_FN(k_array_to_text)
         array_view(vec_at(args[0], row), &a);
         strbuf_reset(&sb);
         st = to_text_row(fx, &a, strview_str(vec_at(args[1], row)), null_text, &sb);
-        if (st == ST_OK && !heap_str(&out->heap, sb.p, sb.len, vec_at(out, row))) {
+        if (st == ST_OK && !heap_take_text(&out->heap, &sb, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, sb.len);
         }
     }

@@ -8,6 +8,7 @@
 #include "types/array/array.h"
 #include "types/array/sent_type.h"
 #include "types/enum.h"
+#include "types/heap_text.h"
 #include "types/io.h"
 #include "types/kernels.h"
 
@@ -226,7 +227,7 @@ static Status read_record(Reader *r, const ValueType *t)
 
 static Status take_record(Reader *r, Status st, Arena *heap, void *out)
 {
-    if (st == ST_OK && (r->record.failed || !heap_str(heap, r->record.p, r->record.len, out))) {
+    if (st == ST_OK && !heap_take_text(heap, &r->record, out)) {
         st = ctx_nomem(r->fx->cx, r->record.len);
     }
     strbuf_done(&r->record);

@@ -5,6 +5,7 @@
  */
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/io.h"
 #include "types/json/json.h"
 
@@ -339,7 +340,7 @@ Str json_trim(Str text)
 
 static Status finish(FnCtx *fx, Status st, StrBuf *sb, Vector *out, StrView *r)
 {
-    if (st == ST_OK && (sb->failed || !heap_str(&out->heap, sb->p, sb->len, r))) {
+    if (st == ST_OK && !heap_take_text(&out->heap, sb, r)) {
         st = ctx_nomem(fx->cx, sb->len);
     }
     strbuf_done(sb);

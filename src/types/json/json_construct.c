@@ -5,6 +5,7 @@
 #include "os/thread.h"
 #include "types/array/array.h"
 #include "types/array/record.h"
+#include "types/heap_text.h"
 #include "types/io.h"
 #include "types/json/json.h"
 #include "types/json/sql_json.h"
@@ -209,13 +210,12 @@ static Status put_variadic_object(FnCtx *fx, const Vector *const *args, uint32_t
 
 typedef Status TextFn(FnCtx *fx, const Vector *const *args, uint32_t row, StrBuf *out);
 
-static Status give_text(FnCtx *fx, const StrBuf *text, Vector *out, uint32_t row)
+static Status give_text(FnCtx *fx, StrBuf *text, Vector *out, uint32_t row)
 {
     if (!text->failed && fx->call->result.oid == OID_JSONB) {
         return jsonb_parse_into(fx, strbuf_str(text), &out->heap, vec_at(out, row));
     }
-    return !text->failed && heap_str(&out->heap, text->p, text->len, vec_at(out, row)) ? ST_OK
-                                                                                       : ctx_nomem(fx->cx, text->len);
+    return heap_take_text(&out->heap, text, vec_at(out, row)) ? ST_OK : ctx_nomem(fx->cx, text->len);
 }
 
 static Status construct(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out, TextFn *put)

@@ -5,6 +5,7 @@
 #include "base/work.h"
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
 
@@ -77,7 +78,7 @@ static Status give(FnCtx *fx, Status st, StrBuf *sb, Vector *out, uint32_t row)
 {
     if (st == ST_OK && !sb->failed && fx->call->result.oid == OID_JSONB) {
         st = jsonb_parse_into(fx, strbuf_str(sb), &out->heap, vec_at(out, row));
-    } else if (st == ST_OK && (sb->failed || !heap_str(&out->heap, sb->p, sb->len, vec_at(out, row)))) {
+    } else if (st == ST_OK && !heap_take_text(&out->heap, sb, vec_at(out, row))) {
         st = ctx_nomem(fx->cx, sb->len);
     }
     strbuf_done(sb);

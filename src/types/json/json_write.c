@@ -5,6 +5,7 @@
 #include "base/work.h"
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/io.h"
 #include "types/json/json.h"
 #include "types/array/record.h"
@@ -137,6 +138,13 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
     if (t->oid == OID_RECORD) {
         return put_record(fx, t, v, pretty, out);
     }
+    if (t->oid == OID_JSON || t->oid == OID_JSONB) {
+        return type_out(fx, t, v, out);
+    }
+    if (t->oid == OID_TEXT || t->oid == OID_VARCHAR) {
+        json_put_string(strview_str(v), out);
+        return ST_OK;
+    }
     facts.date_style = DATESTYLE_ISO;
     iso.facts = &facts;
     strbuf_init(&text, fx->cx->budget);
@@ -145,7 +153,7 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
     bool number = t->oid == OID_INT2 || t->oid == OID_INT4 || t->oid == OID_INT8 || t->oid == OID_FLOAT4 ||
                   t->oid == OID_FLOAT8 || t->oid == OID_NUMERIC;
     number = number && s.len > 0 && (s.p[s.len - 1] >= '0' && s.p[s.len - 1] <= '9'); /* not NaN, Infinity */
-    if (t->oid == OID_JSON || t->oid == OID_JSONB || number) {
+    if (number) {
         strbuf_append(out, s.p, s.len);
     } else if (t->oid == OID_TIMESTAMP || t->oid == OID_TIMESTAMPTZ) {
         put_time(s, t->oid == OID_TIMESTAMPTZ, out);
@@ -166,11 +174,15 @@ static Status to_json(FnCtx *fx, const Vector *value, const Vector *pretty, cons
     const ValueType *t = fn_arg_type(fx->call, 0);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
+        if (t->oid == OID_JSON) {
+            *(StrView *)vec_at(out, row) = *(const StrView *)vec_at(value, row);
+            continue;
+        }
         bool lines = pretty != NULL && *(const uint8_t *)vec_at(pretty, row);
         StrBuf sb;
         strbuf_init(&sb, fx->cx->budget);
         Status st = json_put_value(fx, t, vec_at(value, row), lines, &sb);
-        if (st == ST_OK && (sb.failed || !heap_str(&out->heap, sb.p, sb.len, vec_at(out, row)))) {
+        if (st == ST_OK && !heap_take_text(&out->heap, &sb, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, sb.len);
         }
         strbuf_done(&sb);

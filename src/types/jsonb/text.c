@@ -3,12 +3,16 @@
  *
  * The checker of the type json finds the errors of syntax, so the reader here trusts its text.
  */
+#include "base/arena_large.h"
 #include "os/thread.h"
 #include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
+#include "types/jsonb/packed.h"
 #include "types/text/text_format.h"
 
 enum { READER_ARENA_BYTES = 8192, PLAIN_DIGITS_MAX = 18 };
+/* A container that has passed both goes on as a packed list, so that what its members leave in the arena is freed. */
+enum { PACKED_FROM_BYTES = 64 * 1024, PACKED_FROM_MEMBERS = 8 };
 
 /* ---- reading ---- */
 
@@ -123,20 +127,87 @@ static Status read_number(Reader *r, Str *out)
 
 static Status read_value(Reader *r, Str *out);
 
+static inline Status read_member(Reader *r, JsonbForm form, JsonbMember *out)
+{
+    *out = (JsonbMember){0};
+    if (form == JSONB_OBJECT) {
+        TRY(read_string(r, &out->key));
+        r->p += peek(r) == ':';
+    }
+    TRY(read_value(r, &out->value));
+    r->p += peek(r) == ',';
+    return ST_OK;
+}
+
+static bool has_member(Reader *r)
+{
+    return peek(r) != ']' && *r->p != '}';
+}
+
+static void pack_part(Str part, StrBuf *list)
+{
+    const uint32_t len = (uint32_t)part.len;
+    strbuf_append(list, &len, sizeof len);
+    strbuf_append(list, part.p, len);
+}
+
+static Status pack_member(Ctx *cx, JsonbForm form, const JsonbMember *m, StrBuf *list)
+{
+    if (form == JSONB_OBJECT) {
+        pack_part(m->key, list);
+    }
+    pack_part(m->value, list);
+    if (list->len > UINT32_MAX) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a jsonb value exceeds the maximum of %u bytes",
+                       VALUE_BYTES_MAX);
+    }
+    return list->failed ? ctx_nomem(cx, list->len) : ctx_work(cx, 8);
+}
+
+/* Reads the rest of the container whose members so far begin at r->open.v[first]. */
+static Status read_packed(Reader *r, JsonbForm form, uint32_t first, StrBuf *list, Str *out)
+{
+    FnCtx *fx = r->fx;
+    for (uint32_t i = first; i < r->open.n; i++) {
+        TRY(pack_member(fx->cx, form, &r->open.v[i], list));
+    }
+    r->open.n = first;
+    while (has_member(r)) {
+        const ArenaMark mark = arena_mark(fx->arena);
+        Reader inner = {.fx = fx, .p = r->p, .end = r->end}; /* r->open must not grow behind the mark */
+        JsonbMember m;
+        TRY(read_member(&inner, form, &m));
+        TRY(pack_member(fx->cx, form, &m, list));
+        arena_rewind(fx->arena, mark);
+        r->p = inner.p;
+    }
+    r->p++;
+    return jsonb_make_packed(fx, form, strbuf_str(list), fx->arena, out);
+}
+
+static __attribute__((noinline)) Status read_large(Reader *r, JsonbForm form, uint32_t first, Str *out)
+{
+    StrBuf list;
+    strbuf_init(&list, r->fx->cx->budget);
+    const Status st = read_packed(r, form, first, &list, out);
+    strbuf_done(&list);
+    return st;
+}
+
 static Status read_container(Reader *r, JsonbForm form, Str *out)
 {
     const uint32_t first = r->open.n;
+    const char *from = r->p++;
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(r->fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    for (r->p++; peek(r) != ']' && *r->p != '}'; r->p += peek(r) == ',') {
-        Str key = {0}, value = {0};
-        if (form == JSONB_OBJECT) {
-            TRY(read_string(r, &key));
-            r->p += peek(r) == ':';
+    while (has_member(r)) {
+        if (UNLIKELY(r->p - from > PACKED_FROM_BYTES) && r->open.n - first >= PACKED_FROM_MEMBERS) {
+            return read_large(r, form, first, out);
         }
-        TRY(read_value(r, &value));
-        TRY(jsonb_add(r->fx, &r->open, key, value));
+        JsonbMember m;
+        TRY(read_member(r, form, &m));
+        TRY(jsonb_add(r->fx, &r->open, m.key, m.value));
     }
     r->p++;
     const uint32_t n = r->open.n - first;
@@ -250,11 +321,12 @@ static Status text_in_arena(FnCtx *fx, Str v, bool pretty, Str *out)
     if (st == ST_OK && text.len > VALUE_BYTES_MAX) {
         st = err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "string is too long");
     }
-    const char *copy = st == ST_OK ? arena_copy(fx->arena, text.p, text.len) : NULL;
-    if (copy != NULL) {
-        *out = (Str){copy, text.len};
+    const size_t len = text.len;
+    const char *kept = st == ST_OK ? arena_take_text(fx->arena, &text) : NULL;
+    if (kept != NULL) {
+        *out = (Str){kept, len};
     } else if (st == ST_OK) {
-        st = ctx_nomem(fx->cx, text.len);
+        st = ctx_nomem(fx->cx, len);
     }
     strbuf_done(&text);
     return st;

@@ -1,7 +1,10 @@
 /*
  * types/jsonb/value.c: reading and making the stored form (jsonb.h).
  */
+#include "base/arena_large.h"
+#include "base/sort.h"
 #include "types/jsonb/jsonb.h"
+#include "types/jsonb/packed.h"
 
 /* ---- scalars ---- */
 
@@ -178,13 +181,11 @@ Status jsonb_add(FnCtx *fx, JsonbMembers *m, Str key, Str value)
         if (m->cap >= VALUE_BYTES_MAX / 4) {
             return too_large(fx);
         }
-        const uint32_t cap = m->cap == 0 ? 4 : 2 * m->cap;
-        JsonbMember *v = arena_alloc(fx->arena, cap * sizeof *v);
+        const size_t bytes = m->cap * sizeof *m->v;
+        const uint32_t cap = m->cap == 0 ? 4 : (uint32_t)(arena_grown_size(bytes, bytes + sizeof *m->v) / sizeof *m->v);
+        JsonbMember *v = arena_grow(fx->arena, m->v, bytes, cap * sizeof *v);
         if (v == NULL) {
             return ctx_nomem(fx->cx, cap * sizeof *v);
-        }
-        if (m->n > 0) {
-            memcpy(v, m->v, m->n * sizeof *v);
         }
         m->v = v;
         m->cap = cap;
@@ -249,44 +250,172 @@ static char *store_count(char *p, size_t count, uint32_t width)
     return p + width;
 }
 
-Status jsonb_make(FnCtx *fx, JsonbForm form, JsonbMember *members, uint32_t n, Str *out)
+/* An array or object that is being written. */
+typedef struct Container {
+    JsonbForm form;
+    uint32_t n, depth, width;
+    size_t data_bytes;
+    char *p, *ends, *data; /* the value; where the next offset goes; the first key or value */
+    size_t end;            /* bytes of `data` that are written */
+} Container;
+
+/* Counts a member, before container_begin. The key of an array's member is empty. */
+static inline void container_count(Container *c, size_t key_bytes, Str value)
 {
-    const bool is_object = form == JSONB_OBJECT;
-    size_t data_bytes = 0;
-    uint32_t depth = 1;
-    ASSERT(is_object || form == JSONB_ARRAY);
-    TRY(is_object ? order_members(fx, members, &n) : ST_OK);
-    for (uint32_t i = 0; i < n; i++) {
-        data_bytes += members[i].value.len + (is_object ? members[i].key.len : 0);
-        depth = depth > depth_of(members[i].value) ? depth : depth_of(members[i].value) + 1;
-    }
-    if (depth > JSONB_DEPTH_MAX) {
+    c->n++;
+    c->data_bytes += key_bytes + value.len;
+    c->depth = c->depth > depth_of(value) ? c->depth : depth_of(value) + 1;
+}
+
+/* Allocates the value for the members that were counted, and writes its head. */
+static inline Status container_begin(FnCtx *fx, Container *c, Arena *heap)
+{
+    if (c->depth > JSONB_DEPTH_MAX) {
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, "a jsonb value is nested deeper than %d levels",
                        JSONB_DEPTH_MAX);
     }
     /* A value has at least one byte, so the width that holds the offsets holds the count too. */
-    const uint32_t shift = data_bytes <= UINT8_MAX ? 0 : data_bytes <= UINT16_MAX ? 1 : 2, width = 1u << shift;
-    const size_t n_parts = is_object ? 2 * (size_t)n : n, head_bytes = 2 + (1 + n_parts) * width;
-    if (head_bytes + data_bytes > VALUE_BYTES_MAX) {
+    const uint32_t shift = c->data_bytes <= UINT8_MAX ? 0 : c->data_bytes <= UINT16_MAX ? 1 : 2;
+    c->width = 1u << shift;
+    const size_t n_parts = c->form == JSONB_OBJECT ? 2 * (size_t)c->n : c->n, head_bytes = 2 + (1 + n_parts) * c->width;
+    if (head_bytes + c->data_bytes > VALUE_BYTES_MAX) {
         return too_large(fx);
     }
-    char *p = arena_alloc(fx->arena, head_bytes + data_bytes);
-    if (p == NULL) {
-        return ctx_nomem(fx->cx, head_bytes + data_bytes);
+    c->p = arena_alloc_value(heap, head_bytes + c->data_bytes);
+    if (c->p == NULL) {
+        return ctx_nomem(fx->cx, head_bytes + c->data_bytes);
     }
-    p[0] = (char)((uint32_t)form | shift << 3 | depth >> 8 << 5);
-    p[1] = (char)depth;
-    char *ends = store_count(p + 2, n, width);
-    for (size_t i = 0, end = 0; i < n_parts; i++) {
-        const Str part = !is_object ? members[i].value : i < n ? members[i].key : members[i - n].value;
-        if (part.len > 0) {
-            memcpy(p + head_bytes + end, part.p, part.len);
-        }
-        end += part.len;
-        ends = store_count(ends, end, width);
+    c->p[0] = (char)((uint32_t)c->form | shift << 3 | c->depth >> 8 << 5);
+    c->p[1] = (char)c->depth;
+    c->ends = store_count(c->p + 2, c->n, c->width);
+    c->data = c->p + head_bytes;
+    return ST_OK;
+}
+
+/* Writes the next key or value. All keys come first. */
+static inline void container_put(Container *c, Str part)
+{
+    if (part.len > 0) {
+        memcpy(c->data + c->end, part.p, part.len);
     }
-    *out = (Str){p, head_bytes + data_bytes};
+    c->end += part.len;
+    c->ends = store_count(c->ends, c->end, c->width);
+}
+
+static inline Str container_value(const Container *c)
+{
+    return (Str){c->p, (size_t)(c->data - c->p) + c->data_bytes};
+}
+
+Status jsonb_make(FnCtx *fx, JsonbForm form, JsonbMember *members, uint32_t n, Str *out)
+{
+    const bool is_object = form == JSONB_OBJECT;
+    Container c = {.form = form, .depth = 1};
+    ASSERT(is_object || form == JSONB_ARRAY);
+    if (is_object) {
+        TRY(order_members(fx, members, &n));
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        container_count(&c, is_object ? members[i].key.len : 0, members[i].value);
+    }
+    TRY(container_begin(fx, &c, fx->arena));
+    for (uint32_t i = 0; is_object && i < n; i++) {
+        container_put(&c, members[i].key);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        container_put(&c, members[i].value);
+    }
+    *out = container_value(&c);
     return ctx_work(fx->cx, out->len);
+}
+
+/* ---- containers of packed lists ---- */
+
+/* Returns the key or value whose length stands at `p`. */
+static Str packed_at(const char *p)
+{
+    return (Str){p + sizeof(uint32_t), load_u32(p)};
+}
+
+static Str packed_after(Str part)
+{
+    return packed_at(part.p + part.len);
+}
+
+static Status make_packed_array(FnCtx *fx, Str list, Arena *heap, Str *out)
+{
+    Container c = {.form = JSONB_ARRAY, .depth = 1};
+    for (size_t at = 0; at < list.len; at += sizeof(uint32_t) + load_u32(list.p + at)) {
+        container_count(&c, 0, packed_at(list.p + at));
+        TRY(ctx_work(fx->cx, 8));
+    }
+    TRY(container_begin(fx, &c, heap));
+    for (size_t at = 0; at < list.len; at += sizeof(uint32_t) + load_u32(list.p + at)) {
+        container_put(&c, packed_at(list.p + at));
+        TRY(ctx_work(fx->cx, 8 + load_u32(list.p + at)));
+    }
+    *out = container_value(&c);
+    return ST_OK;
+}
+
+/* Orders the positions of keys in the packed list `arg` by key, and those of equal keys as they came. */
+static int compare_positions(const void *a, const void *b, void *arg)
+{
+    const char *list = ((const Str *)arg)->p;
+    const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+    const int order = compare_keys(packed_at(list + x), packed_at(list + y));
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+/* Writes the position of each key to `out_keys`, unless that is NULL, and returns their number. */
+static uint32_t find_keys(Str list, uint32_t *out_keys)
+{
+    uint32_t n = 0;
+    for (size_t at = 0; at < list.len; n++) {
+        if (out_keys != NULL) {
+            out_keys[n] = (uint32_t)at;
+        }
+        const Str value = packed_after(packed_at(list.p + at));
+        at = (size_t)(value.p + value.len - list.p);
+    }
+    return n;
+}
+
+/* `keys` has the positions of the n keys. */
+static Status make_packed_object(FnCtx *fx, Str list, uint32_t *keys, uint32_t n, Arena *heap, Str *out)
+{
+    Container c = {.form = JSONB_OBJECT, .depth = 1};
+    TRY(sort_array(fx->cx, keys, n, sizeof *keys, compare_positions, &list));
+    for (uint32_t i = 0; i < n; i++) {
+        const Str key = packed_at(list.p + keys[i]);
+        if (i + 1 == n || compare_keys(key, packed_at(list.p + keys[i + 1])) != 0) {
+            keys[c.n] = keys[i];
+            container_count(&c, key.len, packed_after(key));
+        }
+        TRY(ctx_work(fx->cx, WORK_CACHE_MISS));
+    }
+    TRY(container_begin(fx, &c, heap));
+    for (size_t i = 0; i < 2 * (size_t)c.n; i++) {
+        const Str part = i < c.n ? packed_at(list.p + keys[i]) : packed_after(packed_at(list.p + keys[i - c.n]));
+        container_put(&c, part);
+        TRY(ctx_work(fx->cx, WORK_CACHE_MISS + part.len));
+    }
+    *out = container_value(&c);
+    return ST_OK;
+}
+
+Status jsonb_make_packed(FnCtx *fx, JsonbForm form, Str list, Arena *heap, Str *out)
+{
+    ASSERT((form == JSONB_ARRAY || form == JSONB_OBJECT) && list.len <= UINT32_MAX);
+    if (form == JSONB_ARRAY) {
+        return make_packed_array(fx, list, heap, out);
+    }
+    const uint32_t n = find_keys(list, NULL);
+    uint32_t *keys = arena_alloc(fx->arena, n * sizeof *keys);
+    if (keys == NULL) {
+        return ctx_nomem(fx->cx, n * sizeof *keys);
+    }
+    return make_packed_object(fx, list, keys, find_keys(list, keys), heap, out);
 }
 
 Status jsonb_each_row(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out,

@@ -3,6 +3,7 @@
  */
 #include "parse/keywords.h"
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/kernels.h"
 
 typedef struct Format {
@@ -273,7 +274,7 @@ KERNEL_FN(k_format)
         }
         strbuf_reset(&text);
         st = format_row(&f);
-        if (st == ST_OK && (text.failed || !heap_str(&out->heap, text.p, text.len, vec_at(out, row)))) {
+        if (st == ST_OK && !heap_take_text(&out->heap, &text, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, text.len);
         }
         fx->error_row = row;

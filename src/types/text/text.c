@@ -4,6 +4,7 @@
  * Characters are Unicode code points of valid UTF-8 (V2 of value.h). A result that is a part of its argument
  * shares the argument's bytes (see vector.h on lifetimes).
  */
+#include "types/heap_text.h"
 #include "types/text/text_format.h"
 #include "types/array/array.h"
 #include "types/text/text_part.h"
@@ -17,7 +18,7 @@ static Status concat2(FnCtx *fx, Arena *heap, Str a, Str b, StrView *out)
     }
     char small[STRVIEW_INLINE];
     size_t len = a.len + b.len;
-    char *p = len <= sizeof small ? small : heap_bytes(heap, len);
+    char *p = len <= sizeof small ? small : arena_alloc_value(heap, len);
     if (p == NULL) {
         return ctx_nomem(fx->cx, len);
     }
@@ -108,7 +109,7 @@ static Status concat_rows(FnCtx *fx, const Vector *const *args, const uint16_t *
         }
         strbuf_reset(&text);
         st = concat_row(fx, args, row, first, &text);
-        if (st == ST_OK && !heap_str(&out->heap, text.p, text.len, vec_at(out, row))) {
+        if (st == ST_OK && !heap_take_text(&out->heap, &text, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, text.len);
         }
     }
@@ -377,7 +378,7 @@ static Status repeat(FnCtx *fx, Arena *heap, Str s, int32_t times, StrView *out)
     if (s.len > 0 && n > VALUE_BYTES_MAX / s.len) {
         return too_long(fx);
     }
-    char *p = heap_bytes(heap, s.len * n);
+    char *p = arena_alloc_value(heap, s.len * n);
     if (p == NULL) {
         return ctx_nomem(fx->cx, s.len * n);
     }

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/try.h"
 #include "types/array/array.h"
+#include "types/heap_text.h"
 #include "types/kernels.h"
 #include "types/xml/xml.h"
 
@@ -179,7 +180,7 @@ static Status make_rows(Maker *make, FnCtx *fx, const Vector *const *args, const
         if (st == ST_END) {
             vec_set_null(out, row);
             st = ST_OK;
-        } else if (st == ST_OK && (text.failed || !heap_str(&out->heap, text.p, text.len, vec_at(out, row)))) {
+        } else if (st == ST_OK && !heap_take_text(&out->heap, &text, vec_at(out, row))) {
             st = ctx_nomem(fx->cx, text.len);
         }
     }

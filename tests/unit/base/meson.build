@@ -6,6 +6,7 @@ base_tests = files(
   'test_minmax.c',
   'test_processor.c',
   'test_schedule.c',
+  'test_shared_block.c',
   'test_sort.c',
   'test_status.c',
   'test_str.c',

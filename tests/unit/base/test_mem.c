@@ -10,6 +10,7 @@
 #include "base/guard.h"
 #include "base/mem.h"
 #include "base/rng.h"
+#include "base/small_client.h"
 
 static void a_charge_within_the_limit_is_granted_to_the_byte(void **state)
 {
@@ -435,11 +436,11 @@ static void marking_and_rewinding_for_each_row_costs_one_chunk(void **state)
 static bool make_no_room(BudgetRelief *relief, const Budget *b, size_t bytes, size_t leave_bytes)
 {
     (void)relief;
-    assert_true(budget_free(b) < bytes + leave_bytes);
+    assert_true(budget_free(b->root) < bytes + leave_bytes);
     return true;
 }
 
-static void only_a_holder_of_locks_gets_credit(void **state)
+static void only_a_holder_of_locks_gets_all_credit(void **state)
 {
     BudgetRelief relief = {.make_room = make_no_room, .credit_bytes = 500};
     Budget root, client;
@@ -448,7 +449,7 @@ static void only_a_holder_of_locks_gets_credit(void **state)
     budget_init(&client, "client", &root, 0, 0);
     client.share = BUDGET_OF_CLIENT;
     budget_set_relief(&root, &relief);
-    assert_false(budget_charge(&client, 1200));
+    assert_false(budget_charge(&client, 1251));
     guard_hold();
     assert_true(budget_charge(&client, 1200) && budget_charge(&root, 200));
     assert_false(budget_charge(&client, 200));
@@ -460,10 +461,33 @@ static void only_a_holder_of_locks_gets_credit(void **state)
     budget_done(&root);
 }
 
+static void a_large_client_gets_no_credit(void **state)
+{
+    enum { LIMIT = 2 * BUDGET_SMALL_CLIENT_BYTES };
+    BudgetRelief relief = {.make_room = make_no_room, .credit_bytes = 500};
+    Budget root, large, small;
+    (void)state;
+    budget_init(&root, "root", NULL, LIMIT, 0);
+    budget_init(&large, "large", &root, 0, 0);
+    budget_init(&small, "small", &root, 0, 0);
+    large.share = small.share = BUDGET_OF_CLIENT;
+    budget_set_relief(&root, &relief);
+    assert_true(budget_charge(&large, LIMIT));
+    assert_false(budget_charge(&large, 1));
+    assert_true(budget_charge(&small, 250));
+    assert_false(budget_charge(&small, 1));
+    budget_release(&large, LIMIT);
+    budget_release(&small, 250);
+    budget_done(&large);
+    budget_done(&small);
+    budget_done(&root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_holder_of_locks_gets_credit),
+        cmocka_unit_test(only_a_holder_of_locks_gets_all_credit),
+        cmocka_unit_test(a_large_client_gets_no_credit),
         cmocka_unit_test(a_charge_within_the_limit_is_granted_to_the_byte),
         cmocka_unit_test(every_ancestor_limits),
         cmocka_unit_test(the_reserve_is_kept_from_greedy_clients),

@@ -1,0 +1,36 @@
+/*
+ * base/arena_large.h: arena objects that grow, and those that are shared blocks (base/shared_block.h). They lie outside
+ * the arena's chunks, count in its total_bytes, and are freed like its other objects.
+ */
+#ifndef RDB_BASE_ARENA_LARGE_H
+#define RDB_BASE_ARENA_LARGE_H
+
+#include "base/shared_block.h"
+
+/*
+ * Returns the size to which an object of `bytes` should grow when it needs at least `needed_bytes`. The steps get
+ * smaller as the object gets larger, from twice its size to an eighth more.
+ */
+size_t arena_grown_size(size_t bytes, size_t needed_bytes);
+/*
+ * Enlarges an object to `new_bytes`, and returns its address. `p` is NULL, or came from this function with the size
+ * `old_bytes`, and must not be used afterwards. From a few kilobytes on, no earlier copy stays in the arena. An object
+ * of another arena is copied to this one. NULL: there is no memory, and the object is untouched.
+ */
+MUST_CHECK void *arena_grow(Arena *a, void *p, size_t old_bytes, size_t new_bytes);
+
+/*
+ * As arena_alloc, for a value that does not change once it is filled. From SHARED_BYTES_MIN on it is a shared block.
+ */
+MUST_CHECK void *arena_alloc_value(Arena *a, size_t bytes);
+/* Returns the `len` bytes at `p` with the arena's lifetime: a copy, or `p` if that is a shared block. NULL: no memory. */
+MUST_CHECK const char *arena_keep_value(Arena *a, const char *p, size_t len);
+/*
+ * Returns the text of `b`, with a zero byte behind it and the arena's lifetime. A long text is moved, which leaves `b`
+ * empty. NULL: there is no memory.
+ */
+MUST_CHECK const char *arena_take_text(Arena *a, StrBuf *b);
+/* Returns whether the arena holds a shared block. Such an arena cannot be moved to another budget. */
+bool arena_holds_shared(const Arena *a);
+
+#endif
