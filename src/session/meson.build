@@ -84,6 +84,7 @@ session_sources = files(
   'replica/replica.c',
   'replica/upgrade.c',
   'resources/governor.c',
+  'resources/reclaim.c',
   'resources/role_limits.c',
   'resources/shortage.c',
   'resources/sizing.c',

@@ -12,6 +12,7 @@
 #include "session/cluster/distribution.h"
 #include "session/resources/governor.h"
 #include "session/plan_cache/text_slots.h"
+#include "session/resources/reclaim.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -42,7 +43,7 @@ Status session_leave(Session *s, Status st)
         (void)err_set(&s->error, st, NULL);
     }
     st = hidden_rows_explain(s, st);
-    st = UNLIKELY(interrupts_pending(s)) ? replica_name_conflict(s, st) : st;
+    st = UNLIKELY(interrupts_pending(s)) ? reclaim_name_error(s, replica_name_conflict(s, st)) : st;
     if (UNLIKELY(s->own->activity.has_hidden)) {
         hide_in_error(&s->error, (Str){s->own->activity.query, s->own->activity.query_len});
     }

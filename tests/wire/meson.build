@@ -43,6 +43,7 @@ wire_scripts = [
   'test_interrupts',
   'test_invalidation',
   'test_bulk',
+  'test_large_results',
   'test_large_transactions',
   'test_ledger',
   'test_ctids',

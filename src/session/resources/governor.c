@@ -18,6 +18,7 @@
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
+#include "session/resources/reclaim.h"
 #include "session/resources/sizing.h"
 #include "session/plan_cache/shared_plans.h"
 #include "settings/value.h"
@@ -33,6 +34,7 @@ enum {
     SHORT_US = 1000 * 1000,              /* between requests to idle sessions, while no charge waits */
     REST_PAUSE_US = 50 * 1000,
     REST_PAUSES_MAX = 20,
+    REST_PROGRESS_BYTES = 64 * 1024, /* A smaller fall of the use in one pause ends the wait. */
     AFTER_FAILURE_US = 60 * 1000 * 1000,
 };
 
@@ -63,6 +65,7 @@ struct Governor {
     void *server_arg;
 
     OsThread *thread; /* changes only while the engine opens, reloads or closes */
+    Reclaim reclaim;
     _Atomic int64_t short_until_us;
     _Atomic uint32_t interrupt; /* ends the thread, and a resize under way */
 };
@@ -329,15 +332,18 @@ static void ask_idle_sessions(Governor *g)
     mutex_unlock(&g->mutex);
 }
 
-/* They give no answer, so this waits as long as the use falls. */
-static void await_idle_sessions(Engine *e)
+/* They give no answer, so this waits as long as the use falls. Returns whether the shortage has ended. */
+static bool await_idle_sessions(Engine *e)
 {
     size_t before = SIZE_MAX;
-    for (unsigned i = 0;
-         i < REST_PAUSES_MAX && shortage_lasts(&e->shortage, &e->budget) && budget_used(&e->budget) < before; i++) {
+    for (unsigned i = 0; shortage_lasts(&e->shortage, &e->budget); i++) {
+        if (i == REST_PAUSES_MAX || budget_used(&e->budget) + REST_PROGRESS_BYTES >= before) {
+            return false;
+        }
         before = budget_used(&e->budget);
         os_sleep_us(REST_PAUSE_US);
     }
+    return true;
 }
 
 /* The limit that other memory is charged against, now or at most. */
@@ -347,6 +353,20 @@ static size_t reach(Governor *g, bool at_most)
     const size_t bytes = at_most ? memory_ceiling(g) + loan_most(g) : g->memory.reach_bytes + g->loan;
     mutex_unlock(&g->mutex);
     return bytes;
+}
+
+/*
+ * Nothing else has made room. A statement is canceled for a small charge if it holds twice as much as the charge's
+ * session, and more than the reserve.
+ */
+static RoundResult reclaim_for(Governor *g, size_t weight)
+{
+    Engine *e = g->engine;
+    if (weight == SIZE_MAX) {
+        return ROUND_IN_VAIN;
+    }
+    const size_t least_bytes = MAX(2 * MAX(weight, (size_t)BUDGET_MODEST_BYTES), atomic_load(&e->budget.reserve));
+    return reclaim_memory(&g->reclaim, e, least_bytes) ? ROUND_RECLAIMS : ROUND_IN_VAIN_FOR_ALL;
 }
 
 /* Runs `look`, and asks idle sessions for memory if charges wait. Returns the microseconds until the next round. */
@@ -363,11 +383,12 @@ static int64_t run_round(Governor *g)
     const size_t reach_before = reach(g, false);
     const int64_t pause_us = look(g, wanted_bytes);
     const bool has_gained = reach(g, false) > reach_before;
-    if (wanted_bytes > 0 && !has_gained) {
-        await_idle_sessions(e);
+    (void)shortage_take_least_weight(&e->shortage); /* Those that still wait note theirs again meanwhile. */
+    RoundResult result = ROUND_MADE_ROOM;
+    if (wanted_bytes > 0 && !has_gained && !await_idle_sessions(e)) {
+        result = reclaim_for(g, shortage_take_least_weight(&e->shortage));
     }
-    shortage_end_round(&e->shortage, wanted_bytes > 0 && !has_gained && shortage_lasts(&e->shortage, &e->budget),
-                       reach(g, true));
+    shortage_end_round(&e->shortage, result, reach(g, true));
     return pause_us;
 }
 
