@@ -35,8 +35,6 @@ typedef struct Growing {
     _Alignas(16) Link *link;
 } Growing;
 
-enum { GROWING_BYTES_MIN = 4096 }; /* Smaller objects grow by copying. */
-
 enum { CHUNK_MAX = 1024 * 1024, CHUNK_MIN = 256, CHUNK_HEAD = sizeof(struct ArenaChunk) };
 enum { HUGE_CHUNKS_FROM = 8 * ALLOCATOR_MAPPED_BYTES }; /* an arena of this size goes on in chunks of huge pages */
 STATIC_ASSERT(sizeof(struct ArenaChunk) % 16 == 0, "objects start behind the header and are 16-byte aligned");
@@ -296,13 +294,6 @@ static Link *add_link(Arena *a, Link link)
     return added;
 }
 
-size_t arena_grown_size(size_t bytes, size_t needed_bytes)
-{
-    const size_t base = bytes > needed_bytes / 2 ? bytes : needed_bytes;
-    const size_t size = base + (base < GROWING_BYTES_MIN ? base : base < SHARED_BYTES_MIN ? base / 2 : base / 8);
-    return size > needed_bytes ? size : needed_bytes;
-}
-
 static void *alloc_growing(Arena *a, size_t bytes)
 {
     Growing *growing = mem_alloc(a->budget, sizeof *growing + bytes);
@@ -329,17 +320,17 @@ static void *resize_growing(Arena *a, Link *link, size_t bytes)
     return growing + 1;
 }
 
-void *arena_grow(Arena *a, void *p, size_t old_bytes, size_t new_bytes)
+void *arena_grow_block(Arena *a, void *p, size_t old_bytes, size_t new_bytes)
 {
     ASSERT(old_bytes <= new_bytes && new_bytes <= SIZE_MAX / 2);
-    if (old_bytes >= GROWING_BYTES_MIN) {
+    if (old_bytes >= ARENA_GROWING_BYTES_MIN) {
         Growing *growing = (Growing *)p - 1;
         ASSERT(growing->link->growing == growing);
         if (growing->link->arena == a) {
             return resize_growing(a, growing->link, new_bytes);
         }
     }
-    void *larger = new_bytes < GROWING_BYTES_MIN ? arena_alloc(a, new_bytes) : alloc_growing(a, new_bytes);
+    void *larger = alloc_growing(a, new_bytes);
     if (larger != NULL && old_bytes > 0) {
         memcpy(larger, p, old_bytes);
     }
@@ -356,11 +347,8 @@ static bool add_hold(Arena *a, BlockHold hold)
     return true;
 }
 
-void *arena_alloc_value(Arena *a, size_t bytes)
+void *arena_alloc_shared(Arena *a, size_t bytes)
 {
-    if (LIKELY(bytes < SHARED_BYTES_MIN)) {
-        return arena_alloc(a, bytes);
-    }
     BlockHold hold;
     void *p = mem_alloc(a->budget, bytes);
     if (p == NULL) {

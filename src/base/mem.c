@@ -109,7 +109,7 @@ static bool raise_within(_Atomic size_t *counter, size_t bytes, size_t limit)
 static size_t credit(const Budget *b)
 {
     const BudgetRelief *relief = atomic_load(&b->relief);
-    return relief == NULL ? 0 : load(&relief->credit_bytes) / (guard_thread.holds > 0 ? 1 : 2);
+    return relief == NULL ? 0 : load(&relief->credit_bytes) >> (guard_thread.holds > 0 ? 0 : 1);
 }
 
 /* The limit for a charge of the calling thread. */

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/shared_block.h"
 #include "net/outq.h"
 
@@ -299,10 +300,12 @@ unsigned outq_first_vectors(const OutQueue *q, uint64_t bytes, struct iovec *out
     uint64_t left = bytes;
     unsigned n = 0;
     for (OutChunk *c = q->head; c != NULL && n < max && left > 0; c = c->next) {
-        const size_t unsent = c->used - c->sent;
-        const size_t part = unsent < left ? unsent : (size_t)left;
-        if (part > 0) {
-            out_iov[n++] = (struct iovec){c->data + c->sent, part};
+        /* A shared block is given in pieces too, since a tunnel copies what it gets. */
+        for (uint32_t at = c->sent; at < c->used && n < max && left > 0;) {
+            const uint64_t most = MIN(left, (uint64_t)OUTQ_CHUNK_BYTES_MAX);
+            const uint32_t part = MIN(c->used - at, (uint32_t)most);
+            out_iov[n++] = (struct iovec){c->data + at, part};
+            at += part;
             left -= part;
         }
     }

@@ -229,7 +229,7 @@ def memory_has_a_limit():
         c = s.connect()
         c.query("create table t (a int primary key, b int, c text); insert into t select g, 0, repeat('x', 300) from generate_series(1, 100000) g")
         c.query("create table l (a text)")
-        expect_state("53200", lambda: c.query("insert into l values ('" + "x" * (64 << 20) + "')"))
+        expect_state("53200", lambda: c.query("insert into l values ('" + "x" * (120 << 20) + "')"))
         expect_state("53200", lambda: c.query("select length(repeat('x', 500000000))"))
         old = s.connect()
         old.query("begin isolation level repeatable read; select 1 from t limit 1")

@@ -162,7 +162,7 @@ def long_values_go_in_and_out():
         c.query("truncate t")
         c.query("copy t from stdin", dumped[:len(dumped) // 3])
         assert value(c, "select sum(length(v)) from t") == str(2 * size)
-        assert error_of(c, "copy (select v, v, v from t) to stdout").sqlstate == "53200"
+        assert error_of(c, "copy (select v, v, v, v, v, v from t) to stdout").sqlstate == "53200"
         assert value(c, "select count(*) from t") == "2"
 
 

@@ -66,7 +66,7 @@ static Status extreme_keep(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s
     }
     const StrView *str = v;
     if (str->len > s->cap) {
-        uint32_t cap = str->len < 32 ? 64 : (uint32_t)arena_grown_size(s->cap, str->len);
+        uint32_t cap = str->len < 32 ? 64 : (uint32_t)arena_grown_size(str->len);
         char *buf = arena_grow(arena, s->buf, s->cap, cap);
         if (buf == NULL) {
             return ctx_nomem(fx->cx, cap);

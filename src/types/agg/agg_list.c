@@ -15,7 +15,7 @@ Status agg_bytes_append(FnCtx *fx, Arena *arena, AggBytes *s, const char *p, uin
                        "string buffer exceeds maximum allowed length (%u bytes)", VALUE_BYTES_MAX);
     }
     if (s->len + len > s->cap) {
-        const uint32_t cap = s->len + len < 64 ? 128 : (uint32_t)arena_grown_size(s->cap, s->len + len);
+        const uint32_t cap = s->len + len < 64 ? 128 : (uint32_t)arena_grown_size(s->len + len);
         char *bigger = arena_grow(arena, s->p, s->cap, cap);
         if (bigger == NULL) {
             return ctx_nomem(fx->cx, cap);

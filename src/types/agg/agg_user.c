@@ -42,7 +42,7 @@ static Status store(FnCtx *fx, const UserAggregate *a, Arena *arena, const void 
         return ST_OK;
     }
     if (view->len > s->capacity) {
-        const uint32_t capacity = (uint32_t)arena_grown_size(s->capacity, view->len);
+        const uint32_t capacity = (uint32_t)arena_grown_size(view->len);
         char *buffer = arena_grow(arena, s->buffer, s->capacity, capacity);
         if (buffer == NULL) {
             return ctx_nomem(fx->cx, capacity);

@@ -68,7 +68,7 @@ void array_builder_init(ArrayBuilder *b, Arena *arena, Oid elem)
 static bool builder_grow(ArrayBuilder *b)
 {
     const size_t width = phys_bytes((PhysType)b->elem_phys);
-    const uint32_t cap = b->cap == 0 ? 16 : (uint32_t)(arena_grown_size(b->cap * width, (b->cap + 1) * width) / width);
+    const uint32_t cap = b->cap == 0 ? 16 : (uint32_t)(arena_grown_size(b->cap * width) / width);
     char *values = arena_grow(b->arena, b->values, b->cap * width, cap * width);
     if (values == NULL) {
         return false;
@@ -169,7 +169,7 @@ Status array_too_large(Error *err)
  * Allocates a value with the element type and shape of `parts`, and writes its head. It has `null_bytes` of zeroed null
  * bits, at *out_nulls, and behind them `value_bytes` that the caller fills.
  */
-static Status begin_value(Ctx *cx, const ArrayParts *parts, size_t null_bytes, size_t value_bytes, Arena *heap,
+static inline __attribute__((always_inline)) Status begin_value(Ctx *cx, const ArrayParts *parts, size_t null_bytes, size_t value_bytes, Arena *heap,
                           Str *out_value, char **out_nulls)
 {
     const int ndim = parts->ndim;

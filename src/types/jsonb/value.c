@@ -182,7 +182,7 @@ Status jsonb_add(FnCtx *fx, JsonbMembers *m, Str key, Str value)
             return too_large(fx);
         }
         const size_t bytes = m->cap * sizeof *m->v;
-        const uint32_t cap = m->cap == 0 ? 4 : (uint32_t)(arena_grown_size(bytes, bytes + sizeof *m->v) / sizeof *m->v);
+        const uint32_t cap = m->cap == 0 ? 4 : (uint32_t)(arena_grown_size(bytes) / sizeof *m->v);
         JsonbMember *v = arena_grow(fx->arena, m->v, bytes, cap * sizeof *v);
         if (v == NULL) {
             return ctx_nomem(fx->cx, cap * sizeof *v);
@@ -268,7 +268,7 @@ static inline void container_count(Container *c, size_t key_bytes, Str value)
 }
 
 /* Allocates the value for the members that were counted, and writes its head. */
-static inline Status container_begin(FnCtx *fx, Container *c, Arena *heap)
+static inline __attribute__((always_inline)) Status container_begin(FnCtx *fx, Container *c, Arena *heap)
 {
     if (c->depth > JSONB_DEPTH_MAX) {
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, "a jsonb value is nested deeper than %d levels",

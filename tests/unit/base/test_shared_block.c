@@ -94,7 +94,7 @@ static char *grow(Arena *a, size_t *out_bytes)
     char *p = NULL;
     size_t bytes = 0;
     while (bytes < BYTES) {
-        const size_t larger = arena_grown_size(bytes, bytes + 1);
+        const size_t larger = arena_grown_size(bytes + 1);
         p = arena_grow(a, p, bytes, larger);
         if (p == NULL) {
             return NULL;

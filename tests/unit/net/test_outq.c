@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
+#include "base/shared_block.h"
 #include "net/outq.h"
 
 typedef struct Fixture {
@@ -38,6 +39,32 @@ static void put(OutQueue *q, const char *s, uint64_t gate)
     outq_append(q, s, strlen(s));
     assert_int_equal(outq_commit(q, (Lsn){gate}, NULL), ST_OK);
     outq_check(q);
+}
+
+static void a_shared_block_is_held_until_it_has_left(void **state)
+{
+    enum { BYTES = 2 * SHARED_BYTES_MIN };
+    (void)state;
+    Fixture f;
+    BlockHold hold;
+    struct iovec iov[3];
+    begin(&f);
+    char *p = mem_alloc0(&f.budget, BYTES);
+    assert_true(block_share(&f.budget, p, BYTES, &hold));
+    outq_append(&f.q, p, BYTES);
+    outq_drop(&f.q);
+    put(&f.q, "a", 0);
+    outq_append(&f.q, p, BYTES);
+    put(&f.q, "b", 0);
+    block_release(&hold);
+    assert_in_range(budget_used(&f.budget), BYTES, BYTES + 2 * OUTQ_CHUNK_BYTES_MAX);
+    assert_int_equal(outq_vectors(&f.q, LSN_NONE, iov, 3), 3);
+    assert_true(iov[1].iov_base == p && iov[2].iov_base == p + OUTQ_CHUNK_BYTES_MAX);
+    outq_consume(&f.q, 1 + BYTES);
+    assert_true(budget_used(&f.budget) < BYTES);
+    assert_int_equal(outq_vectors(&f.q, LSN_NONE, iov, 3), 1);
+    assert_memory_equal(iov[0].iov_base, "b", 1);
+    end(&f);
 }
 
 static void bytes_wait_for_their_gate(void **state)
@@ -194,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_wait_for_their_gate),
+        cmocka_unit_test(a_shared_block_is_held_until_it_has_left),
         cmocka_unit_test(a_dropped_message_leaves_nothing),
         cmocka_unit_test(random_runs_agree_with_the_model),
     };
