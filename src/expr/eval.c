@@ -231,7 +231,8 @@ Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *
     s->steps[id].site.arg_serial = step_arg_serial;
     s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site.object : NULL;
     const uint64_t n_effects = expr_count_effects(s->cx);
-    Status st = fn_invoke(&s->fx, call, args, sel, n, out);
+    const bool is_one_string = s->slices != NULL && out->phys == P_STR && all_constant(args, nargs);
+    Status st = is_one_string ? slice_invoke_constant(s, call, args, sel, n, out) : fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {
         s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
         /* Calls on constants run for row 0, whichever rows asked. */

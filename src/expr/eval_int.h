@@ -117,6 +117,7 @@ typedef struct ExprSlices {
     bool uses_saved;
     bool is_full; /* it has reached bytes_max */
     bool is_abandoned;
+    size_t constant_bytes; /* taken by calls on constants; they are allowed beyond bytes_max */
     Vector *gathered; /* [nroots] the results of several slices; NULL until they are needed */
 } ExprSlices;
 
@@ -235,6 +236,10 @@ STATUS eval_octet_length(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
 STATUS eval_long_substring(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 void references_analyze(ExprState *s);
 bool root_passes_references(const ExprState *s, uint32_t i);
+
+/* slices.c: fn_invoke for arguments that are all constant. Fewer rows would not make its result smaller. */
+STATUS slice_invoke_constant(ExprState *s, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                             Vector *out);
 
 /* eval_serial.c: CallSite.arg_serial of all steps. */
 uint64_t step_arg_serial(const FnCtx *fx, unsigned arg, const StrView *value);

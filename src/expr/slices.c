@@ -137,7 +137,7 @@ uint32_t slice_begin(ExprState *s, const uint16_t *sel, uint32_t n)
         expr_forget_rest(s);
     }
     ASSERT(x->single_rows_end == 0 || sel_row(sel, 0) >= x->next_row); /* S3 */
-    if (x->is_full || budget_used(&x->budget) > x->bytes_max / 4) {
+    if (x->is_full || x->constant_bytes > 0 || budget_used(&x->budget) > x->bytes_max / 4) {
         free_strings(s);
         budget_set_limit(&x->budget, x->bytes_max);
     }
@@ -145,7 +145,25 @@ uint32_t slice_begin(ExprState *s, const uint16_t *sel, uint32_t n)
     n = MIN(n, expr_next_slice_rows(s));
     x->may_abandon = n > 1;
     x->is_full = x->is_abandoned = false;
+    x->constant_bytes = 0;
     return n;
+}
+
+Status slice_invoke_constant(ExprState *s, const FnCall *call, const Vector *const *args, const uint16_t *sel,
+                             uint32_t n, Vector *out)
+{
+    ExprSlices *x = s->slices;
+    const bool may_abandon = x->may_abandon, was_full = x->is_full;
+    const size_t before = budget_used(&x->budget);
+    x->may_abandon = false;
+    const Status st = fn_invoke(&s->fx, call, args, sel, n, out);
+    x->may_abandon = may_abandon;
+    if (budget_used(&x->budget) > before + COMPUTED_LONG_BYTES || x->is_full != was_full) {
+        x->constant_bytes += MAX(budget_used(&x->budget), before + 1) - before;
+        x->is_full = was_full;
+        budget_set_limit(&x->budget, MAX(x->bytes_max + x->constant_bytes, budget_used(&x->budget)));
+    }
+    return st;
 }
 
 static Status abandon(ExprState *s, const uint16_t *sel, uint32_t n)
@@ -167,7 +185,7 @@ static Status abandon(ExprState *s, const uint16_t *sel, uint32_t n)
 /* The next slice aims at half of the limit, and has at most twice as many rows as were allowed before. */
 static void choose_next_size(ExprSlices *x, uint32_t n)
 {
-    const size_t used = x->is_full ? x->bytes_max : budget_used(&x->budget);
+    const size_t used = x->is_full ? x->bytes_max : MAX(budget_used(&x->budget), x->constant_bytes) - x->constant_bytes;
     if (x->rows_max < VECTOR_SIZE || used > x->bytes_max / 2) {
         const size_t fitting = x->bytes_max / 2 * n / (used + 1);
         x->rows_max = (uint32_t)MAX(1, MIN(fitting, MIN(2 * x->rows_max, VECTOR_SIZE)));

@@ -6,11 +6,15 @@
  * is *abandoned*, and its rows are evaluated again, one at a time. A single row has no limit. The size of later slices
  * follows from the bytes that the last one needed.
  *
+ * A call on constants, such as a cast of the outer row of a join, runs once for each slice. Its result does not count,
+ * or it would make the slices small and so be computed for each row.
+ *
  * Built-in functions without effects are simply called again. The results of *unrepeatable* steps, which are volatile
  * functions, routines and subqueries, are saved when a slice is abandoned.
  *
  * Invariants
- *  S1  A slice holds at most its limit and one more value; the saved results hold no more than that.
+ *  S1  A slice holds at most its limit, the results of calls on constants, and one more value; the saved results
+ *      hold no more than that.
  *  S2  A row is evaluated at most twice, and an unrepeatable step runs for it no more often than without slices.
  *  S3  Saved results are used only for the chunk that they came from (expr_forget_rest).
  */

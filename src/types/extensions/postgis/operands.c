@@ -184,7 +184,7 @@ static bool was_seen_there(const Kept *k, Str value, uint64_t serial)
            k->operand.value.len == value.len;
 }
 
-static Status look_up(Ctx *cx, OperandSite *site, Str value, uint64_t serial, Kept **out)
+static Status look_up(Ctx *cx, OperandSite *site, Str value, uint64_t serial, bool keeps_at_once, Kept **out)
 {
     Slot *slot = slot_of(site, value);
     if (slot == NULL) {
@@ -200,7 +200,7 @@ static Status look_up(Ctx *cx, OperandSite *site, Str value, uint64_t serial, Ke
     if (slot->uses < USES_MAX) {
         slot->uses++;
     }
-    if (slot->kept == NULL && slot->uses >= KEPT_AT_USE) {
+    if (slot->kept == NULL && (slot->uses >= KEPT_AT_USE || keeps_at_once)) {
         TRY(keep(cx, site, slot, value));
     }
     Kept *k = *out = slot->kept;
@@ -213,7 +213,7 @@ static Status look_up(Ctx *cx, OperandSite *site, Str value, uint64_t serial, Ke
     return ST_OK;
 }
 
-Status operand_find(FnCtx *fx, unsigned arg, const StrView *value, Operand **out)
+Status operand_find(FnCtx *fx, unsigned arg, const StrView *value, bool keeps_at_once, Operand **out)
 {
     const Str bytes = strview_str(value);
     ASSERT_SLOW(arg < 2);
@@ -228,7 +228,7 @@ Status operand_find(FnCtx *fx, unsigned arg, const StrView *value, Operand **out
     const uint64_t serial = fn_arg_serial(fx, arg, value);
     if (site->current[arg] == NULL || !was_seen_there(site->current[arg], bytes, serial)) {
         site->current[arg] = NULL;
-        TRY(look_up(fx->cx, site, bytes, serial, &site->current[arg]));
+        TRY(look_up(fx->cx, site, bytes, serial, keeps_at_once, &site->current[arg]));
     }
     if (site->current[arg] != NULL) {
         *out = &site->current[arg]->operand;

@@ -21,9 +21,9 @@ typedef struct Operand {
 
 /*
  * Finds the operand for `value`, the stored geometry in argument 0 or 1 of a KERNEL_SITE kernel, which leaves its site
- * to this function. *out is NULL for a point, an empty value, and a value that has not yet repeated. Otherwise it is
- * valid until the next call for the same argument.
+ * to this function. *out is NULL for a point, an empty value, and a value that has not yet repeated, unless
+ * `keeps_at_once`. Otherwise it is valid until the next call for the same argument.
  */
-STATUS operand_find(FnCtx *fx, unsigned arg, const StrView *value, Operand **out);
+STATUS operand_find(FnCtx *fx, unsigned arg, const StrView *value, bool keeps_at_once, Operand **out);
 
 #endif

@@ -43,7 +43,7 @@ static void prepared_done(void *self)
 static Status side_prepare(Test *t, Side *side)
 {
     Operand *o = NULL;
-    TRY(operand_find(t->r.fx, side->arg, side->view, &o));
+    TRY(operand_find(t->r.fx, side->arg, side->view, false, &o));
     if (o != NULL && o->prepared == NULL) {
         Prepared *p = arena_alloc(&o->arena, sizeof *p);
         if (p == NULL) {

@@ -183,6 +183,9 @@ Status edges_split(EdgeTree *t, EdgeNode *node)
 
 /* ---- arguments that repeat ---- */
 
+/* The tree of a larger value would fill the scratch memory of a batch, and costs far more than a copy of the value. */
+enum { KEPT_AT_ONCE_BYTES = 256 << 10 };
+
 /* The prepared forms of a repeated operand, by Space. A tree without `arena` has not been built. */
 typedef struct KeptTrees {
     SiteObject object;
@@ -220,7 +223,7 @@ Status edges_of_args(RowCall *r, Space space, EdgeTree *out[2])
     for (unsigned i = 0; i < 2; i++) {
         Operand *o = NULL;
         Geom g;
-        TRY(operand_find(r->fx, i, r->args[i], &o));
+        TRY(operand_find(r->fx, i, r->args[i], row_str(r, i).len >= KEPT_AT_ONCE_BYTES, &o));
         if (o != NULL) {
             TRY(kept_tree(r, o, space, &out[i]));
             continue;
