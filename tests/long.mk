@@ -1,7 +1,7 @@
 # The long runs, which CI leaves out. The top Makefile includes this file; `make help-all` lists its targets.
 
 .PHONY: tsan fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-subscribers kill-changes kill-copies subscriber \
-        metrics-week restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
+        library-leaks metrics-week restores damage mixed-pages long-reader history cluster-failover cluster-history test-via-follower cluster-sim \
         cluster-plants shard-tests shard-answers shard-sql shard-history shard-soak shard-plants past projections anomalies \
         oracle coverage-of-sql corpus corpus-hostile hostile-each coverage moves cluster-soak tsan-programs fuzzers
 
@@ -86,6 +86,9 @@ mixed-pages: all deps-test ## repair MIX_ROUNDS (1000) random mixes of older and
 
 long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
 	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
+
+library-leaks: all deps-test ## LIBRARY_CALLS (10000) cancelled and failed calls into each of ICU, libxml2, PCRE2 and GMP
+	RDB_CASE=does_not_leak tests/wire/test_library_limits.py $(BUILD)/rustdb $${LIBRARY_CALLS:-10000}
 
 metrics-week: all deps-test ## more samples of the metrics than a server keeps
 	/usr/bin/python3 tests/wire/test_metrics_history.py $(BUILD)/rustdb --week

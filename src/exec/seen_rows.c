@@ -60,9 +60,10 @@ static Status open_files(SeenRows *s)
 void seen_rows_clear(SeenRows *s)
 {
     SeenFiles *f = s->files;
-    if (s->op != NULL) {
-        groups_clear(&s->table);
+    if (s->op == NULL) {
+        return;
     }
+    groups_clear(&s->table);
     if (f != NULL) {
         spill_free(f->rows);
         hash_runs_free(f->index);

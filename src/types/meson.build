@@ -154,6 +154,7 @@ types_sources = files(
   'text/regex_fn.c',
   'text/regex_pattern.c',
   'text/regex_pcre.c',
+  'text/rule_cost.c',
   'text/regex_spencer.c',
   'text/regex_plain.c',
   'text/regex_translate.c',
@@ -174,6 +175,8 @@ types_sources = files(
   'xml/meter.c',
   'xml/parse.c',
   'xml/xpath.c',
+  'xml/xpath_strings.c',
+  'xml/xpath_watcher.c',
 )
 types_deps = [dependency('mpfr'), dependency('gmp'), dependency('libpcre2-8'), dependency('libcrypto'), dependency('icu-uc')]
 types_deps += [dependency('icu-i18n'), dependency('libxml-2.0', version: '>= 2.9.11', include_type: 'system')]

@@ -73,6 +73,7 @@ wire_scripts = [
   'test_spatial_indexes',
   'test_notify',
   'test_spilled_results',
+  'test_library_limits',
   'test_repeated',
   'test_overload',
   'test_parallel',

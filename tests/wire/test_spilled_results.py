@@ -38,7 +38,8 @@ def a_transaction_sends_more_notifications_than_memory_holds():
     sender.query(flood(1, 6000))
     assert not open_temporary_files(), "nobody listens"
     listener.query("listen c")
-    sender.query(f"begin; {flood(1, 6000)}; savepoint s; {flood(20000, 21000)}; rollback to s; {flood(5000, 6500)}; commit")
+    sender.query(f"begin; {flood(1, 6000)}; savepoint s; {flood(20000, 21000)}; rollback to s")
+    sender.query(f"{flood(5000, 6500)}; commit")
     sender.query("notify c, '0'")
     assert [int(next_payload(listener)) for _ in range(6501)] == [*range(1, 6501), 0]
     assert not open_temporary_files()
@@ -67,7 +68,8 @@ def a_slot_returns_a_transaction_that_is_larger_than_memory():
     c = server.connect()
     c.query("create table t (k int primary key, v text)")
     c.query("select pg_create_logical_replication_slot('s', 'test_decoding')")
-    c.query("insert into t select g, repeat('x', case when g <= 350 then 200000 else 100 end) from generate_series(1, 3000) g")
+    c.query("insert into t select g, repeat('x', case when g <= 350 then 200000 else 100 end) "
+            "from generate_series(1, 3000) g")
     c.query("insert into t values (0, 'later')")
     position = "select confirmed_flush_lsn from pg_replication_slots"
     before = one(c, position)

@@ -3,6 +3,7 @@
  */
 #include "ddl/locale/collation.h"
 #include "types/text/icu_rules.h"
+#include "types/text/rule_cost.h"
 
 Status ddl_find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid)
 {
@@ -82,8 +83,10 @@ Status ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_ver
 Status ddl_set_icu_rules(Ddl *d, Str rules, CollatorSpec *io_spec)
 {
     Str locale = io_spec->icu_locale;
-    if (icu_take_rules(&locale).p != NULL || rules.p != NULL) {
+    const Str in_locale = icu_take_rules(&locale);
+    if (in_locale.p != NULL || rules.p != NULL) {
         TRY(ddl_require_newest_format(d, "a collation with", "ICU rules"));
+        TRY(collation_rules_check_cost(d->cx, rules.p != NULL ? rules : in_locale));
     }
     if (rules.p == NULL) {
         return ST_OK;

@@ -63,6 +63,7 @@ Status notifications_hold(Session *s, WireReader *r, bool is_last)
     if (p->notifications == NULL) {
         TRY(begin_holding(s, p));
     }
+    ASSERT(p->notifications != NULL);
     p->notifications->is_complete = is_last;
     const Status st = fill(s, r, p->notifications, is_last);
     if (st != ST_OK) {

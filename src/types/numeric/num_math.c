@@ -20,10 +20,12 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "os/thread.h"
 #include "types/numeric/num_limbs.h"
 #include "types/numeric/num_small.h"
 
 enum { GUARD_DIGITS = 12, RETRIES = 3 };
+enum { STACK_BYTES_MIN = 24 * 1024, STACK_BYTES_MAX = 256 * 1024 }; /* GMP keeps temporaries of up to 32 kB there. */
 
 static int clamp_scale(int rscale, int dscale)
 {
@@ -234,6 +236,9 @@ static Status compute(Ctx *cx, Arena *a, const MathOp *op, int rscale, int sig_d
         sig_digits += last_try ? op->digits : 0;
         /* Some thirty temporaries of bits / 8 bytes. */
         size_t charge = (size_t)bits_for(sig_digits + op->digits) * 4;
+        if (!os_stack_ok(STACK_BYTES_MIN + (charge < STACK_BYTES_MAX ? charge : STACK_BYTES_MAX))) {
+            return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+        }
         if (!budget_charge(cx->budget, charge)) {
             return ctx_nomem(cx, charge);
         }

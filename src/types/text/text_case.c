@@ -159,13 +159,70 @@ static Status title_full(Ctx *cx, const Collator *c, Arena *heap, Str text, StrV
     return finish(cx, p, (size_t)count, out);
 }
 
+static Status map_by_language(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    return to == TITLE ? title_full(cx, c, heap, text, out) : map_full(cx, c, to, heap, text, out);
+}
+
+/*
+ * Returns the length of a first piece of at least WORK_PIECE bytes, or of all. It ends before a character that belongs to no
+ * word and is not ignored by the rules of case, so neither side affects the case of the other.
+ */
+static size_t length_of_piece(Str text)
+{
+    static const char separators[] = " \t\n()[]{}<>/|=+*-!?", *const ideographic_full_stop = "\xe3\x80\x82";
+    for (size_t at = WORK_PIECE; at + 3 < text.len; at++) {
+        if (memchr(separators, text.p[at], sizeof separators - 1) != NULL ||
+            memcmp(text.p + at, ideographic_full_stop, 3) == 0) {
+            return at;
+        }
+    }
+    return text.len;
+}
+
+static Status append_pieces(Ctx *cx, const Collator *c, Case to, Arena *scratch, Str text, StrBuf *out)
+{
+    while (text.len > 0) {
+        const size_t len = length_of_piece(text);
+        StrView piece;
+        arena_reset(scratch);
+        TRY(map_by_language(cx, c, to, scratch, (Str){text.p, len}, &piece));
+        strbuf_append(out, strview_ptr(&piece), piece.len);
+        if (out->failed) {
+            return ctx_nomem(cx, out->len);
+        }
+        text = (Str){text.p + len, text.len - len};
+    }
+    return ST_OK;
+}
+
+/* ICU cannot be interrupted, so it gets a long text in pieces. */
+static Status map_in_pieces(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    Arena scratch;
+    StrBuf mapped;
+    if (length_of_piece(text) == text.len) {
+        return map_by_language(cx, c, to, heap, text, out);
+    }
+    arena_init(&scratch, cx->budget, WORK_PIECE);
+    strbuf_init(&mapped, cx->budget);
+    Status st = append_pieces(cx, c, to, &scratch, text, &mapped);
+    arena_done(&scratch);
+    if (st == ST_OK) {
+        const char *copy = arena_copy(heap, mapped.p, mapped.len);
+        st = copy != NULL ? finish(cx, copy, mapped.len, out) : ctx_nomem(cx, mapped.len);
+    }
+    strbuf_done(&mapped);
+    return st;
+}
+
 /* ---- the functions ---- */
 
 static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
 {
     const bool full = c != NULL && c->casing == CASING_FULL;
     if (to == TITLE) {
-        return full ? title_full(cx, c, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+        return full ? map_in_pieces(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
     }
     bool all_ascii = false;
     char *p = heap_bytes(heap, text.len);
@@ -176,7 +233,7 @@ static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str tex
     if (!collator_knows_unicode(c) || (all_ascii && !c->turkic)) {
         return finish(cx, p, text.len, out);
     }
-    return full ? map_full(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+    return full ? map_in_pieces(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
 }
 
 Status collator_lower(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out_text)

@@ -26,7 +26,7 @@ static void *counted_realloc(void *old, size_t bytes)
     void *block = realloc(old, bytes > 0 ? bytes : 1);
     usage.bytes += block != NULL ? (int64_t)malloc_usable_size(block) - (int64_t)old_bytes : 0;
     if (usage.watched != NULL && xml_meter_check(usage.watched) != ST_OK) {
-        *usage.steps_max = 1;
+        __atomic_store_n(usage.steps_max, 1, __ATOMIC_RELAXED); /* Relaxed: an XpathWatcher may store the same. */
     }
     return block;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "os/thread.h"
 #include "types/kernels.h"
 #include "types/xml/xml.h"
 
@@ -114,6 +115,8 @@ static bool has_doctype(Str s)
 enum { MESSAGE_BYTES = 200, TREE_BYTES_PER_BYTE = 4, TREE_BYTES_PER_NODE = 160 };
 /* Defaults of a DTD may add this many bytes to a tree, and this multiple of its own size. */
 enum { DEFAULTS_BYTES = 10 * 1000 * 1000, DEFAULTS_FACTOR = 4 };
+/* The depth of a document or of one entity, and what a recursion over a tree takes. */
+enum { LEVELS_MAX = 256, STACK_BYTES_PER_LEVEL = 256 };
 
 typedef struct Parsing {
     char text[MESSAGE_BYTES];
@@ -122,8 +125,24 @@ typedef struct Parsing {
     bool too_many_defaults;
     size_t room_for_defaults;
     size_t declared_attributes;
+    size_t entity_levels; /* at least as many as all entities, one within the other, can add to the depth of the tree */
+    unsigned n_faults;
     XmlMeter *meter;
 } Parsing;
+
+/*
+ * Within a comment, a value or a text the parser reports one fault after another, some in quadratic time, and calls nothing
+ * else back. Stopping it from here would free the input that it is reading. So the rest of that input becomes zero bytes,
+ * at which it ends. Later releases end by themselves after a hundred faults.
+ */
+static void end_input_after_many_faults(xmlParserCtxt *parser, Parsing *parsing)
+{
+    enum { FAULTS_MAX = 100 };
+    const xmlParserInput *input = parser->input;
+    if (LIBXML_VERSION < 21100 && ++parsing->n_faults % FAULTS_MAX == 0 && input != NULL && input->cur < input->end) {
+        memset((void *)(uintptr_t)input->cur, 0, (size_t)(input->end - input->cur));
+    }
+}
 
 #if LIBXML_VERSION >= 21200
 static void note_error(void *parser, const xmlError *error)
@@ -138,6 +157,7 @@ static void note_error(void *parser, xmlError *error)
     if (error->level == XML_ERR_FATAL) { /* Otherwise libxml2 reads on without the callbacks that can stop it. */
         ((xmlParserCtxt *)parser)->recovery = 1;
         parsing->is_malformed = true;
+        end_input_after_many_faults(parser, parsing);
     }
     parsing->no_memory |= error->code == XML_ERR_NO_MEMORY;
     if (parsing->text[0] == '\0' && error->level == XML_ERR_FATAL && error->message != NULL) {
@@ -169,9 +189,42 @@ static bool may_continue(xmlParserCtxt *parser, const xmlChar *markup)
     return parser->wellFormed != 0;
 }
 
+/*
+ * libxml2 limits the depth of each entity, but not that of their sum, and recurses to copy a tree. The room that is checked
+ * here also serves those who later copy or indent this tree.
+ */
 static xmlEntity *find_entity(void *parser, const xmlChar *name)
 {
+    const Parsing *parsing = ((xmlParserCtxt *)parser)->_private;
+    if (parsing != NULL && parsing->entity_levels > 0 && parsing->meter->status == ST_OK &&
+        !os_stack_ok(STACK_BYTES_PER_LEVEL * (parsing->entity_levels + 2 * (size_t)LEVELS_MAX))) {
+        parsing->meter->status = err_set(parsing->meter->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
     return may_continue(parser, NULL) ? xmlSAX2GetEntity(parser, name) : NULL;
+}
+
+static xmlEntity *find_parameter_entity(void *parser, const xmlChar *name)
+{
+    return may_continue(parser, NULL) ? xmlSAX2GetParameterEntity(parser, name) : NULL;
+}
+
+static void declare_element(void *parser, const xmlChar *name, int type, xmlElementContent *content)
+{
+    xmlSAX2ElementDecl(parser, name, type, content);
+    (void)may_continue(parser, NULL);
+}
+
+static void declare_notation(void *parser, const xmlChar *name, const xmlChar *public_id, const xmlChar *system_id)
+{
+    xmlSAX2NotationDecl(parser, name, public_id, system_id);
+    (void)may_continue(parser, NULL);
+}
+
+static void declare_unparsed_entity(void *parser, const xmlChar *name, const xmlChar *public_id,
+                                    const xmlChar *system_id, const xmlChar *notation)
+{
+    xmlSAX2UnparsedEntityDecl(parser, name, public_id, system_id, notation);
+    (void)may_continue(parser, NULL);
 }
 
 static void add_instruction(void *parser, const xmlChar *target, const xmlChar *data)
@@ -190,6 +243,24 @@ static void declare_attribute(void *parser, const xmlChar *element, const xmlCha
     (void)may_continue(parser, NULL);
 }
 
+/* Returns the greatest number of elements that are open at a reference within the entity's content, or more. */
+static size_t levels_around_references(const char *content)
+{
+    size_t open = 0, levels = 0;
+    bool is_exact = true; /* Comments and the like can hold what looks like an end tag. */
+    for (const char *c = content; *c != '\0' && levels < LEVELS_MAX; c++) {
+        is_exact &= *c != '<' || (c[1] != '!' && c[1] != '?');
+        if (*c == '<' && c[1] != '/') {
+            open++;
+        } else if (*c == '<' && is_exact && open > 0) {
+            open--;
+        } else if (*c == '&' && open > levels) {
+            levels = open;
+        }
+    }
+    return levels < LEVELS_MAX ? levels : LEVELS_MAX;
+}
+
 /* External entities are declared as empty internal ones, so that nothing is ever loaded. */
 static void declare_entity(void *parser, const xmlChar *name, int type, const xmlChar *public_id,
                            const xmlChar *system_id, xmlChar *content)
@@ -201,6 +272,10 @@ static void declare_entity(void *parser, const xmlChar *name, int type, const xm
     const bool internal = type == XML_INTERNAL_PARAMETER_ENTITY || type == XML_INTERNAL_GENERAL_ENTITY;
     xmlSAX2EntityDecl(parser, name, parameter ? XML_INTERNAL_PARAMETER_ENTITY : XML_INTERNAL_GENERAL_ENTITY, NULL, NULL,
                       internal ? content : empty);
+    Parsing *parsing = ((xmlParserCtxt *)parser)->_private;
+    if (parsing != NULL && type == XML_INTERNAL_GENERAL_ENTITY && content != NULL) {
+        parsing->entity_levels += levels_around_references((const char *)content);
+    }
     (void)may_continue(parser, internal ? content : NULL);
 }
 
@@ -259,6 +334,10 @@ static xmlDoc *read_document(Str text, Parsing *parsing)
     parser->sax->entityDecl = declare_entity;
     parser->sax->startElementNs = start_element;
     parser->sax->getEntity = find_entity;
+    parser->sax->getParameterEntity = find_parameter_entity;
+    parser->sax->elementDecl = declare_element;
+    parser->sax->notationDecl = declare_notation;
+    parser->sax->unparsedEntityDecl = declare_unparsed_entity;
     parser->sax->processingInstruction = add_instruction;
     parser->sax->attributeDecl = declare_attribute;
     parser->sax->externalSubset = NULL;
@@ -291,6 +370,10 @@ static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, 
     *out_tree = (XmlTree){.meter.cx = cx};
     *parsing = (Parsing){.meter = &out_tree->meter};
     TRY(ctx_poll(cx));
+    if (!os_stack_ok(OS_STACK_RESERVE +
+                     STACK_BYTES_PER_LEVEL * (text.len / 4 < LEVELS_MAX ? text.len / 4 : LEVELS_MAX))) {
+        return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
     if (!xml_split(text, &parts)) {
         (void)snprintf(parsing->text, sizeof parsing->text, "Malformed XML declaration.");
         return ST_OK;

@@ -10,9 +10,11 @@
 #include "types/kernels.h"
 #include "types/srf_rows.h"
 #include "types/xml/xml.h"
+#include "types/xml/xpath_strings.h"
+#include "types/xml/xpath_watcher.h"
 
-/* libxml2 can be interrupted only where it allocates, so the work of one evaluation is also bounded: some seconds. */
-enum { XPATH_STEPS_MAX = 200 * 1000 * 1000 };
+/* A step can take time in proportion to all before it. So many of them take at most some tens of milliseconds. */
+enum { UNWATCHED_STEPS_MAX = 8192, XPATH_STEPS_MAX = 200 * 1000 * 1000 };
 
 typedef struct Search {
     FnCtx *fx;
@@ -52,7 +54,48 @@ static Status declare_namespaces(Search *s, const StrView *pairs)
     return ST_OK;
 }
 
-/* Sets s->found. */
+/* libxml2 recurses for each operator, step and bracket, up to 5,000 levels, and does not look at the stack. */
+static size_t stack_bytes_for(Str path)
+{
+    enum { BASE_BYTES = 32 * 1024, LETTER_BYTES = 128, OTHER_BYTES = 512, BYTES_MAX = 3 * 1024 * 1024 };
+    size_t bytes = BASE_BYTES;
+    for (size_t i = 0; i < path.len && bytes < BYTES_MAX; i++) {
+        const char c = (char)(path.p[i] | ('a' - 'A'));
+        bytes += (c >= 'a' && c <= 'z') || (uint8_t)c > INT8_MAX ? LETTER_BYTES : OTHER_BYTES;
+    }
+    return bytes;
+}
+
+/* Sets s->found, which is NULL after any failure. Returns whether the evaluation was stopped by its limit of steps. */
+static bool evaluate_within(Search *s, const xmlChar *expression, xmlNode *from, unsigned long steps_max,
+                            bool is_watched)
+{
+    xmlXPathContext *context = s->context;
+    const int size = context->contextSize, position = context->proximityPosition;
+    XpathWatcher watcher = {0};
+    xmlXPathFreeObject(s->found);
+    context->node = from;
+    context->opCount = 0;
+    context->opLimit = steps_max;
+    xml_meter_watch(&s->tree.meter, &context->opLimit);
+    if (is_watched) {
+        xpath_watcher_start(&watcher, s->fx->cx, &context->opLimit);
+    }
+    s->found = xmlXPathEval(expression, context);
+    xpath_watcher_stop(&watcher);
+    xml_meter_watch(NULL, NULL);
+    if (context->opCount < context->opLimit) {
+        return false;
+    }
+    xmlXPathFreeObject(s->found);
+    s->found = NULL;
+    context->contextSize = size;
+    context->proximityPosition = position;
+    context->depth = 0;
+    return true;
+}
+
+/* Sets s->found. Most evaluations are short. The others start again with a watcher, which costs a thread. */
 static Status find(Search *s, const StrView *path, xmlNode *from)
 {
     Ctx *cx = s->fx->cx;
@@ -63,19 +106,25 @@ static Status find(Search *s, const StrView *path, xmlNode *from)
     if (path->len == 0) {
         return err_set(cx->err, ST_DATA_EXCEPTION, "empty XPath expression");
     }
-    xmlXPathFreeObject(s->found);
-    s->context->node = from;
-    s->context->opCount = 0;
-    xml_meter_watch(&s->tree.meter, &s->context->opLimit);
-    s->found = xmlXPathEval(expression, s->context);
-    xml_meter_watch(NULL, NULL);
+    if (!os_stack_ok(stack_bytes_for(strview_str(path)))) {
+        return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    bool is_stopped = evaluate_within(s, expression, from, UNWATCHED_STEPS_MAX, false);
     TRY(s->tree.meter.status);
+    if (is_stopped) {
+        is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, true);
+        TRY(s->tree.meter.status);
+    }
+    if (is_stopped && s->context->opLimit != XPATH_STEPS_MAX) {
+        TRY(ctx_poll(cx)); /* If it returns, the interrupt has been withdrawn. */
+        is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, false);
+        TRY(s->tree.meter.status);
+    }
     if (s->found != NULL) {
         return ST_OK;
     }
-    return s->context->opCount >= XPATH_STEPS_MAX
-               ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "XPath expression takes too many steps")
-               : err_set(cx->err, ST_DATA_EXCEPTION, "invalid XPath expression");
+    return is_stopped ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "XPath expression takes too many steps")
+                      : err_set(cx->err, ST_DATA_EXCEPTION, "invalid XPath expression");
 }
 
 static Status open_document(Search *s, const StrView *document)
@@ -85,7 +134,7 @@ static Status open_document(Search *s, const StrView *document)
     if (s->context == NULL) {
         return ctx_nomem(s->fx->cx, sizeof *s->context);
     }
-    s->context->opLimit = XPATH_STEPS_MAX;
+    xpath_use_linear_functions(s->context, &s->tree.meter);
     return ST_OK;
 }
 

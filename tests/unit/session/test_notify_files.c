@@ -133,7 +133,7 @@ static void memory_and_files_are_merged_in_order(void **state)
                 }
             }
         }
-        for (uint64_t reads = what == 1 ? rng_below(&rng, 200 << l) : 0; reads > 0; reads--) {
+        for (uint64_t reads = what == 1 ? rng_below(&rng, 200u << l) : 0; reads > 0; reads--) {
             SessionNotification n;
             while (oldest[l] < sent && due[l][oldest[l]] == NONE) {
                 oldest[l]++;
