@@ -111,7 +111,8 @@ def topology_and_geocoder_load_while_unused():
         set search_path = public, topology, tiger""")
     for use in ("select CreateTopology('t', 4326)", "select topology.toTopoGeom(ST_Point(1, 2), 't', 1, 0)",
                 "insert into topology (name, srid) values ('t', 0)", "insert into layer values (1, 1)",
-                "select * from geocode('1 Main St')", "select tiger.normalize_address('1 Main St')", "table tiger.state"):
+                "select * from geocode('1 Main St')", "select tiger.normalize_address('1 Main St')",
+                "table tiger.state"):
         fails(c, use, "0A000")
     copy, address = new_database("image_restored"), f"host=127.0.0.1 port={server.port} user=postgres dbname="
     subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", address + "image_restored"], stdout=subprocess.DEVNULL,

@@ -197,10 +197,12 @@ def star(vertices, radius):
 def repeated_operands_give_the_same_answers():
     """ST_Relate keeps nothing between rows, so it is the reference."""
     c.query(f"""create table large (id int, g geometry);
-        insert into large select 1, ST_Collect(ST_Difference({star(90, "40 + k % 2 * 4")}, {star(20, 25)}), {star(8, 6)});
+        insert into large select 1,
+            ST_Collect(ST_Difference({star(90, "40 + k % 2 * 4")}, {star(20, 25)}), {star(8, 6)});
         insert into large select 2, ST_Boundary(g) from large;
         insert into large select 3, ST_Collect(p.geom) from large, ST_DumpPoints(g) p where id = 1;
-        create table small as select g from generate_series(-48, 48, 6) x, generate_series(-2, 46, 6) y, ST_Point(x, y) p,
+        create table small as select g from generate_series(-48, 48, 6) x, generate_series(-2, 46, 6) y,
+            ST_Point(x, y) p,
             unnest(array[p, ST_Expand(p, 2), ST_Expand(p, 9), ST_MakeLine(p, ST_Point(x + 5, y + 2)),
                          ST_Collect(p, ST_Point(x + 4, y))]) g""")
     size = "ST_Dimension({}.g)"
@@ -228,8 +230,9 @@ def similar_operands_are_told_apart():
                  "misses({}, {})"):
         for area in "a.g", "ST_Translate(a.g, 0 * n, 0)", "(select g from notched where i = a.i)":
             for order in "n, i", "i, n":
-                assert rows_of(f"""select bool_and((select array_agg(b.i) from notched b where {test.format(area, "b.p")})
-                    = array[a.i]), bool_and({test.format(area, "a.p")})
+                assert rows_of(f"""select
+                    bool_and((select array_agg(b.i) from notched b where {test.format(area, "b.p")}) = array[a.i]),
+                    bool_and({test.format(area, "a.p")})
                     from (select * from notched, generate_series(1, 6) n order by {order}) a""") == [[b"t", b"t"]], area
     c.query("""set plan_cache_mode = force_generic_plan; prepare missed as select count(*), min(b.i) from notched b,
         generate_series(1, 4) where not ST_Covers((select ST_Reverse(g) from notched where i = $1), b.p)""")

@@ -225,6 +225,7 @@ Status operand_find(FnCtx *fx, unsigned arg, const StrView *value, bool keeps_at
         TRY(site_new(fx->cx, fx->site));
     }
     OperandSite *site = *fx->site;
+    ASSERT(site != NULL);
     const uint64_t serial = fn_arg_serial(fx, arg, value);
     if (site->current[arg] == NULL || !was_seen_there(site->current[arg], bytes, serial)) {
         site->current[arg] = NULL;

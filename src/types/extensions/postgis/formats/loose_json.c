@@ -211,7 +211,7 @@ Status loose_members(RowCall *r, Str value, const char *const *names, size_t n, 
     ASSERT(n <= MEMBERS_MAX);
     memset(out_members, 0, n * sizeof *out_members);
     for (const bool is_object = loose_open(&value, '{'); is_object && loose_next(&value);) {
-        Str name, member;
+        Str name = {0}, member = {0};
         TRY(loose_take(r->cx, &value, &name));
         TRY(loose_text(r, name, &name));
         (void)loose_open(&value, ':');
