@@ -62,8 +62,8 @@ def wrapped_results_are_not_copied() -> None:
         inner = "(select json_agg(v) from t)"
         c.query(f"create function in_sql() returns json language sql as 'select {inner}';"
                 f"create function in_plpgsql() returns json language plpgsql as 'begin return {inner}; end'")
-        for query in ("select coalesce(json_agg(v), '[]')::text from t", "select in_sql()", "select * from in_plpgsql()",
-                      f"with w as materialized (select {inner} j) select j from w"):
+        for query in ("select coalesce(json_agg(v), '[]')::text from t", "select in_sql()",
+                      "select * from in_plpgsql()", f"with w as materialized (select {inner} j) select j from w"):
             assert json.loads(raw_value(c, query)) == texts, query
         assert json.loads(raw_value(c, f"select json_build_object('a', {inner})::text")) == {"a": texts}
         assert json.loads(raw_value(c, f"copy {inner} to stdout")) == texts
@@ -80,6 +80,9 @@ def large_containers_are_read_as_small_ones() -> None:
         assert read == [1, dict(pairs), dict(pairs)]
         assert list(read[1]) == sorted(dict(pairs), key=lambda key: (len(key), key))
         assert one(c, f"select jsonb_object_agg(key, value) = '{text}' from json_each('{text}')") == "t"
+        for element in ("nullif(g, 7)", "nullif(g, 7) || '\"'", "g * 1.50", "row(g, array[g])", "to_jsonb(g)"):
+            same = f"to_jsonb(array_agg({element}))::text = json_agg({element})::jsonb::text"
+            assert one(c, f"select {same} from generate_series(1, 20000) g") == "t", element
 
 
 def a_result_outlives_its_statement_and_plan() -> None:

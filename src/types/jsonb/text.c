@@ -5,6 +5,8 @@
  */
 #include "base/arena_large.h"
 #include "os/thread.h"
+#include "types/array/array.h"
+#include "types/array/record.h"
 #include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
 #include "types/jsonb/packed.h"
@@ -377,9 +379,44 @@ const TypeOps JSONB_OPS = {.in = input,
 
 /* ---- any value ---- */
 
+static Status read_as_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *json, Str *out)
+{
+    TRY(json_put_value(fx, t, value, false, json));
+    return json->failed ? ctx_nomem(fx->cx, json->len) : jsonb_parse(fx, strbuf_str(json), out);
+}
+
+static Status pack_elements(FnCtx *fx, const ValueType *t, const ArrayView *a, StrBuf *list, Str *out)
+{
+    ValueType element = value_type_of(a->elem);
+    TRY(record_element_type(fx, t, &element));
+    for (uint32_t i = 0; i < a->n; i++) {
+        const ArenaMark mark = arena_mark(fx->arena);
+        JsonbMember m = {.value = jsonb_constant(JSONB_NULL)};
+        uint64_t value[2] VALUE_ALIGNED;
+        if (!array_is_null(a, i)) {
+            array_element(a, i, value);
+            TRY(jsonb_of_value(fx, &element, value, &m.value));
+        }
+        TRY(pack_member(fx->cx, JSONB_ARRAY, &m, list));
+        arena_rewind(fx->arena, mark);
+    }
+    return jsonb_make_packed(fx, JSONB_ARRAY, strbuf_str(list), fx->arena, out);
+}
+
+/* Returns whether the value is an array of one dimension whose JSON text is too long to be made on the way. */
+static bool is_long_list(const ValueType *t, const void *value, ArrayView *out_array)
+{
+    if (t->phys != P_STR || ((const StrView *)value)->len < PACKED_FROM_BYTES || type_element(t->oid) == 0) {
+        return false;
+    }
+    array_view(value, out_array);
+    return out_array->ndim == 1;
+}
+
 Status jsonb_of_value(FnCtx *fx, const ValueType *t, const void *value, Str *out)
 {
-    StrBuf json;
+    ArrayView array;
+    StrBuf buffer;
     switch (t->oid) {
     case OID_JSONB: *out = strview_str(value); return ST_OK;
     case OID_INT4: return jsonb_of_integer(fx, *(const int32_t *)value, out);
@@ -388,12 +425,10 @@ Status jsonb_of_value(FnCtx *fx, const ValueType *t, const void *value, Str *out
     case OID_VARCHAR: return jsonb_of_string(fx, strview_str(value), out);
     default: break;
     }
-    strbuf_init(&json, fx->cx->budget);
-    Status st = json_put_value(fx, t, value, false, &json);
-    if (st == ST_OK) {
-        st = json.failed ? ctx_nomem(fx->cx, json.len) : jsonb_parse(fx, strbuf_str(&json), out);
-    }
-    strbuf_done(&json);
+    strbuf_init(&buffer, fx->cx->budget);
+    const Status st = is_long_list(t, value, &array) ? pack_elements(fx, t, &array, &buffer, out)
+                                                     : read_as_json(fx, t, value, &buffer, out);
+    strbuf_done(&buffer);
     return st;
 }
 

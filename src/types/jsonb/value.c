@@ -295,6 +295,7 @@ static inline __attribute__((always_inline)) Status container_begin(FnCtx *fx, C
 /* Writes the next key or value. All keys come first. */
 static inline void container_put(Container *c, Str part)
 {
+    ASSERT(c->data != NULL);
     if (part.len > 0) {
         memcpy(c->data + c->end, part.p, part.len);
     }
