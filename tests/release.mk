@@ -27,14 +27,28 @@ arm64-sql: arm64-packages
 arm64-mixed: arm64-packages plugin deps-oracle
 	tests/lib/test_arm64.py $(BUILD) $(ARM64)
 
+GEOS_STEPS := geos-3.11 geos-3.13 geos-newest
+
+.PHONY: geos-versions wheel-neighbours
+geos-versions: $(GEOS_STEPS) ## the limits of spatial calls with GEOS 3.11, 3.13 and the newest in conda-forge; FAILED_CALLS (10000) in each test of leaks
+
+geos-%: all
+	FAILED_CALLS=$(or $(FAILED_CALLS),10000) tests/wire/other_geos.py $(BUILD) $*
+
+wheel-neighbours: ## as root: the wheel beside numpy, pyarrow, shapely and pyproj, under conda and on Debian 13
+	@tools/install-deps.sh distros
+	$(MAKE) --no-print-directory OPTIMIZE=no python-package
+	tests/lib/test_wheel_neighbours.py $(BUILD) "$$(ls -t $(DIST)/*_$(MACHINE).whl | head -n 1)"
+
 # The lengths of the long runs, unless the environment has others. The variables without a value narrow a step.
 SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECONDS=60 REPLAY_SECONDS=60 CRASH_SECONDS=30 \
     KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 MIX_ROUNDS=100 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
-    CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100 \
+    FAILED_CALLS=10000 CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100 \
     FUZZERS= MODULES= TESTS= BENCH= OPTIMIZE= CONSOLE= CORPUS=
 given_or_short = '$(word 1,$(1))=$(or $($(word 1,$(1))),$(word 2,$(1)))'
 
 RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings plugin bench-release optimized-tests $(CLIENT_STEPS) oracle $(ASAN_STEPS) hunt hunt-spatial \
+    $(GEOS_STEPS) wheel-neighbours \
     $(HOSTILE_STEPS) $(TSAN_STEPS) fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
     test-via-follower cluster-sim cluster-soak cluster-plants $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \

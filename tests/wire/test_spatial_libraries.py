@@ -179,10 +179,13 @@ def shards_know_own_systems() -> None:
 def it_is_found_after_root_has_changed_its_user() -> None:
     with tempfile.TemporaryDirectory() as closed:
         os.mkdir(f"{closed}/build")
-        shutil.copy(pathlib.Path(PROGRAM).with_name("rustdb-spatial.so"), f"{closed}/build")
+        for name in "rustdb-spatial.so", "rustdb-geos":
+            shutil.copy(pathlib.Path(PROGRAM).with_name(name), f"{closed}/build")
         user = subprocess.check_output([ROOT / "tools/user_for_root.sh", closed], text=True).strip()
         with Server(shutil.copy(PROGRAM, f"{closed}/build"), *(["--run-as", user] if os.getuid() == 0 else [])) as s:
             assert "CAPI" in one(s.connect(), "create extension postgis; select postgis_geos_version()")
+            expect(s.connect(), f"select ST_NPoints(ST_Buffer({ORIGIN}, 1, 1000))", "4001")
+            assert "rustdb-geos" not in s.log()
 
 
 with Server(PROGRAM) as SERVER:
