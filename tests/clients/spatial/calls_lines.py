@@ -49,7 +49,8 @@ SHAPES = [
     "ST_LocateAlong({measured}, {real})", "ST_LocateAlong({measured_line}, {real}, {real})",
     "ST_LocateAlong({staircase}, {int})", "ST_LocateBetween({staircase}, {int}, {int})",
     "ST_LocateBetween({measured}, {real}, {real})", "ST_LocateBetween({measured}, {int}, 6)",
-    "ST_Collect(array(select geom from ST_Dump(ST_LocateBetween({measured_line}, {real}, {real}, {fraction}))))",
+    "(select ST_Collect(geom) from ST_Dump(ST_LocateBetween({measured_line}, {real}, {real}, {fraction}))"
+    " where not ST_IsEmpty(geom))",
     "ST_OffsetCurve({flat_lines}, {real} / 5, '{join} {join}')", "ST_OffsetCurve({geom}, {int})",
     "ST_OffsetCurve({one_line}, {real})",
     "ST_Node({any_line})", "ST_Node(ST_Collect({grid_line}, {grid_line}))",

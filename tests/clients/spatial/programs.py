@@ -200,8 +200,9 @@ def a_database_moves_in_and_back():
     after = dump(x.target, "--schema-only", "--no-comments", "--no-publications", "--exclude-schema=rustdb_migrate")
     assert not (different := [line for line in set(before) ^ set(after) if not line.startswith("--")]), different
     x.here().query("update city set geog = ST_Project(geog, 1000, 1); update country set geom = ST_Reverse(geom)")
-    for table in "country", "city", "pin", "near", "geometry_columns", "spatial_ref_sys where srid = 990000":
-        columns = "f_table_name, srid, type" if table == "geometry_columns" else "*"
+    layers = "geometry_columns where f_table_schema = 'public'"  # The geocoder's tables have no columns in RustDB.
+    for table in "country", "city", "pin", "near", layers, "spatial_ref_sys where srid = 990000":
+        columns = "f_table_name, srid, type" if table == layers else "*"
         wait_until(lambda: x.is_equal(f"select {columns} from {table}"), table)
 
 
