@@ -230,7 +230,8 @@ def failed_calls_of_proj_lose_no_memory() -> None:
                 " 4326), 3857)) from shapes, generate_series(1, 100000) i", "57014")])
 
 
-with Server(PROGRAM) as SERVER:
+# A pool that fills meanwhile would look like a leak.
+with Server(PROGRAM, "--set", "buffer_pool_size=4MB", "--set", "metrics_history_interval=0") as SERVER:
     SERVER.connect().query(SETUP)
     tap.run(a_worker_gives_the_same_answers, only_large_work_needs_a_worker, a_cancel_ends_the_worker,
             a_crash_fails_one_statement, workers_keep_nothing_of_the_server, without_the_program_the_server_computes,
