@@ -127,6 +127,22 @@ static const Expr *risky_operand(const Expr *call)
     return call->u.call->call.fn == NULL && call->op == EXPR_FORM_CAST_EXPLICIT ? call->args[0] : NULL;
 }
 
+static ExprVisit find_refusing(void *found, const Expr *e)
+{
+    const Expr *operand = e->kind == EXPR_CALL ? risky_operand(e) : NULL;
+    if (operand != NULL && (operand->facts & EXPR_HAS_COLUMN) != 0 && !e->u.call->relabel) {
+        const bool is_json = (operand->type.oid == OID_JSON && e->type.oid == OID_JSONB) ||
+                             (operand->type.oid == OID_JSONB && e->type.oid == OID_JSON);
+        *(bool *)found |= !is_json && e->type.oid != OID_TEXT;
+    }
+    return EXPR_DESCEND;
+}
+
+bool build_may_refuse_values(const Expr *e)
+{
+    return has(e, find_refusing);
+}
+
 static ExprVisit find_guarded(void *arg, const Expr *e)
 {
     Guarded *g = arg;

@@ -153,7 +153,7 @@ typedef struct Planner {
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     bool in_inner_trial; /* that trial is a part of another one */
     bool in_join;     /* the rows of what is planned decide an order of joins */
-    bool is_below_join;  /* first pass: a join may repeat the rows of what is made */
+    bool is_below_join;  /* first pass: a join or a set-returning function may repeat the rows of what is made */
     const Logical *joins; /* first pass: the topmost of the joins whose left side is being made; NULL = none */
     bool limit_is_guess; /* the wish for the first rows is a cursor's, which may still read all */
     struct Samples *samples; /* sample.h */
@@ -239,6 +239,8 @@ bool build_is_movable(const Expr *e);
 bool build_may_fail(const Expr *e);
 /* Does it pass a column to a routine with at least the default COST? */
 bool build_is_costly(const Expr *e);
+/* Does it divide by a column, or cast one through text other than to a string or from one JSON type to the other? */
+bool build_may_refuse_values(const Expr *e);
 /* Does `e` cast a column of `guard` through text, or divide by one, as s::uuid does after is_uuid(s)? */
 bool build_looks_guarded(const Expr *e, const Expr *guard);
 

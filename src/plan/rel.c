@@ -733,8 +733,8 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     uint32_t first = p->next_place;
     TRY(plan_deeper(p));
     const bool was_below_join = p->is_below_join;
-    p->is_below_join = l->kind == LOGICAL_JOIN ? !p->settings->defers_costly_calls
-                                               : was_below_join && l->kind != LOGICAL_AGGREGATE;
+    const bool repeats_rows = l->kind == LOGICAL_JOIN || l->kind == LOGICAL_SET_PROJECT;
+    p->is_below_join = repeats_rows ? !p->settings->defers_costly_calls : was_below_join && l->kind != LOGICAL_AGGREGATE;
     if (l->left != NULL) {
         const Logical *joins = p->joins;
         const RelMode below = mode_below(p, l, mode, false);

@@ -4,7 +4,8 @@
  * Key idea: a column is computed as late as possible, by whoever reads it. It is then an *alias* of its expression. So
  * conditions on it reach tables and indexes, and a row that a join or a LIMIT removes raises no error. A column stays
  * where it is written if it is volatile, if it would not become NULL above an outer join, or if it has grown too large.
- * A costly call also stays below a join that may repeat the rows of a LIMIT or of groups.
+ * A costly call also stays below a join that may repeat the rows of a LIMIT or of groups, and so does a column that may
+ * be large.
  */
 #include "base/testing/code_paths.h"
 #include "plan/build.h"
@@ -170,12 +171,93 @@ static Status defer_strict(Planner *p, const Logical *l, const Rel *input, const
     return make_kept(&k, l, out_kept);
 }
 
+typedef struct Collected {
+    const Logical *aggregate;
+    bool is_in_call, is_found;
+} Collected;
+
+/* Returns whether the column is the result of an aggregate that grows with its rows, such as an array or a union of shapes. */
+static bool is_collected(const Logical *aggregate, const Expr *column)
+{
+    const LogicalExprs *calls = &aggregate->u.aggregate.aggregates;
+    for (uint32_t i = 0; i < calls->n && column->type.phys == P_STR && column->type.oid != OID_NUMERIC; i++) {
+        if (aggregate->columns.v[aggregate->u.aggregate.keys.n + i].id == column->u.column) {
+            const char *name = calls->v[i]->u.aggregate->fn->name;
+            return strcmp(name, "min") != 0 && strcmp(name, "max") != 0;
+        }
+    }
+    return false;
+}
+
+static ExprVisit find_collected(void *arg, const Expr *e)
+{
+    Collected *c = arg;
+    if (e->kind == EXPR_CALL && !e->u.call->relabel && !c->is_in_call) {
+        Collected arguments = {c->aggregate, true, false};
+        c->is_found |= expr_walk(e, find_collected, &arguments, NULL) == ST_OK && arguments.is_found;
+        return EXPR_SKIP;
+    }
+    c->is_found |= c->is_in_call && e->kind == EXPR_COLUMN && is_collected(c->aggregate, e);
+    return EXPR_DESCEND;
+}
+
+/* Returns whether `e` passes a collected value to a function. It must not fail for groups that the join removes. */
+static bool converts_collected(const Logical *aggregate, const Expr *e)
+{
+    Collected c = {.aggregate = aggregate};
+    return expr_walk(e, find_collected, &c, NULL) == ST_OK && c.is_found && !build_may_refuse_values(e);
+}
+
+/*
+ * Splits a projection of groups that a join may repeat. The calls on collected values stay in *out_kept, which is NULL
+ * if there are none. The other columns become aliases, and their inputs are passed through.
+ */
+static Status keep_conversions(Planner *p, const Logical *l, const Logical *aggregate, const Logical **out_kept)
+{
+    Kept k = {.p = p};
+    bool has_conversion = false;
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        has_conversion |= converts_collected(aggregate, l->u.project.v[i]);
+    }
+    *out_kept = NULL;
+    for (uint32_t i = 0; i < l->columns.n && has_conversion; i++) {
+        const Expr *e = l->u.project.v[i];
+        if (e->kind == EXPR_COLUMN || converts_collected(aggregate, e)) {
+            TRY(keep(&k, &l->columns.v[i], e));
+            continue;
+        }
+        TRY(expr_rewrite(&p->b, e, pass_column, &k, &e));
+        make_alias(p, l->columns.v[i].id, e);
+    }
+    return has_conversion ? make_kept(&k, l, out_kept) : ST_OK;
+}
+
+/* Finds a correlated subquery that returns a string, or a call that makes a document, an array or a shape of a column. */
+static ExprVisit find_structure(void *found, const Expr *e)
+{
+    const Oid type = e->type.oid;
+    const bool is_string = e->type.phys == P_STR && type != OID_NUMERIC;
+    const bool is_text = type == OID_TEXT || type == OID_VARCHAR || type == OID_BPCHAR || type == OID_NAME;
+    if (e->kind == EXPR_SUBLINK) {
+        *(bool *)found |= is_string && ((const LogicalQuery *)e->u.sublink->query)->n_outer > 0;
+    } else if (e->kind == EXPR_CALL && !e->u.call->relabel) {
+        *(bool *)found |= is_string && !is_text && (e->facts & EXPR_HAS_COLUMN) != 0;
+    }
+    return EXPR_DESCEND;
+}
+
+static bool may_be_large(const Expr *e)
+{
+    bool found = false;
+    return expr_walk(e, find_structure, &found, NULL) == ST_OK && found && !build_may_refuse_values(e);
+}
+
 bool rel_has_costly_column(const Logical *l)
 {
     bool has = false;
     for (; !has && (l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SORT || l->kind == LOGICAL_FILTER); l = l->left) {
         for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->u.project.n && !has; i++) {
-            has = build_is_costly(l->u.project.v[i]);
+            has = build_is_costly(l->u.project.v[i]) || may_be_large(l->u.project.v[i]);
         }
     }
     return has;
@@ -202,6 +284,12 @@ Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
         TRY(place_aliases(p, list->v[i], &e));
         if (!is_strict(p, e, input) || (mode == REL_COLUMNS && e->kind != EXPR_COLUMN)) {
             return mode == REL_NULLABLE ? defer_strict(p, project, input, out_kept) : ST_OK;
+        }
+    }
+    if (is_grouped && p->is_below_join && mode >= REL_ANY && source->l != NULL) {
+        TRY(keep_conversions(p, project, source->l, out_kept));
+        if (*out_kept != NULL) {
+            return ST_OK;
         }
     }
     for (uint32_t i = 0; i < list->n; i++) {
