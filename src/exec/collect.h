@@ -65,6 +65,8 @@ STATUS rows_add_columns(RowStore *r, const Vector *const *columns, const uint16_
 STATUS rows_finish(RowStore *r);
 /* Bytes of the rows as they lie in pages, strings included. */
 uint64_t rows_bytes(const RowStore *r);
+/* The most bytes of long strings that one page has had. */
+uint64_t rows_most_page_strings(const RowStore *r);
 /* Back to the first row. */
 void rows_read_again(RowReader *r);
 /*

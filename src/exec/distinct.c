@@ -5,6 +5,7 @@
  * written to files by hash, with their numbers in the input; what is left of them, part by part, is sorted by these numbers.
  */
 #include "base/testing/code_paths.h"
+#include "exec/long_values/computed.h"
 #include "exec/sort/sorter.h"
 
 /* Columns of rows that are put aside: hash, number, the child's columns, keys. */
@@ -91,14 +92,14 @@ static STATUS find_new(Op *op, const uint64_t *hashes, const uint16_t *sel, uint
 static STATUS add_input(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     DistinctState *s = op->state;
-    uint32_t n = chunk_rows(in);
     uint32_t n_columns = op->node->n_columns;
     Vector hashes = vec_of_i64(s->hashes, op->exec->env->vector_size);
     Vector numbers = vec_of_i64(s->numbers, op->exec->env->vector_size);
-    Status st = op_exprs_eval(&s->keys, in, in->sel, n);
+    Status st = op_exprs_take(&s->keys, op->child[0], &in);
     if (st != ST_OK) {
         return st;
     }
+    const uint32_t n = chunk_rows(in);
     s->row[ASIDE_HASH] = &hashes;
     s->row[ASIDE_NUMBER] = &numbers;
     for (uint32_t i = 0; i < n_columns; i++) {

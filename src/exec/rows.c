@@ -9,9 +9,10 @@
  * A reader hands out pages as chunks whose vectors look at the page: nothing is copied.
  *
  * Invariants
- *  W1  Only the last page is written to, and it is in memory until rows_finish.
+ *  W1  Only the last page is written to, and it is in memory until it is full or until rows_finish.
  *  W2  A page has at most env->vector_size rows.
  */
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "exec/collect.h"
 
@@ -35,6 +36,7 @@ struct RowStore {
     size_t memory_max;
     uint64_t count;
     uint64_t bytes;
+    uint64_t most_page_strings;
     uint32_t page_rows;       /* of the largest pages */
     size_t page_string_bytes; /* what the long strings of a page should come to at most */
     uint32_t n_columns;
@@ -180,6 +182,11 @@ uint64_t rows_bytes(const RowStore *r)
     return r->bytes;
 }
 
+uint64_t rows_most_page_strings(const RowStore *r)
+{
+    return r->most_page_strings;
+}
+
 /* ---- writing ---- */
 
 /* The long strings of a column go to the file, their views then say where, from `at`. */
@@ -201,7 +208,7 @@ static STATUS write_strings(RowStore *r, RowPage *p, uint32_t column)
     return ST_OK;
 }
 
-/* W1: called for the last page, when it is full and another one is to follow, or when no more rows come. */
+/* W1: called for the last page, when it is full, or when no more rows come. */
 static STATUS write_page(RowStore *r, RowPage *p)
 {
     COUNT_PATH(rows_spill);
@@ -254,7 +261,7 @@ static STATUS add_page(RowStore *r, uint32_t wanted_rows, size_t string_bytes_a_
     if (r->n_pages > 0) {
         RowPage *last = &r->pages[r->n_pages - 1];
         rows = last->capacity * PAGE_GROWTH;
-        if (is_full(r)) {
+        if (last->data != NULL && is_full(r)) {
             Status st = write_page(r, last);
             if (st != ST_OK) {
                 return st;
@@ -364,12 +371,15 @@ static STATUS add_to_last(RowStore *r, const Vector *const *columns, const Vecto
     }
     p->rows += n;
     p->string_bytes += r->bytes - bytes_before;
-    if (p->string_bytes / 4 > r->page_string_bytes) { /* Its first rows were much shorter than the later ones. */
-        p->rows_max = p->rows;
-    }
+    r->most_page_strings = MAX(r->most_page_strings, p->string_bytes);
     r->count += n;
     r->bytes += (uint64_t)n * r->at[r->n_columns];
-    return ST_OK;
+    if (p->string_bytes / 4 <= r->page_string_bytes) {
+        return ST_OK;
+    }
+    /* It has a very long row, or its first rows were much shorter than the later ones. Many stores may be open at once. */
+    p->rows_max = p->rows;
+    return r->memory_max == 0 ? write_page(r, p) : ST_OK;
 }
 
 /* Estimates the bytes of a row's long strings from the first few of the rows `from` to `n`. */

@@ -231,8 +231,7 @@ Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *
     s->steps[id].site.arg_serial = step_arg_serial;
     s->fx.site = s->program->steps[id].has_site ? &s->steps[id].site.object : NULL;
     const uint64_t n_effects = expr_count_effects(s->cx);
-    const bool is_one_string = s->slices != NULL && out->phys == P_STR && all_constant(args, nargs);
-    Status st = is_one_string ? slice_invoke_constant(s, call, args, sel, n, out) : fn_invoke(&s->fx, call, args, sel, n, out);
+    Status st = fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {
         s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
         /* Calls on constants run for row 0, whichever rows asked. */
@@ -258,6 +257,14 @@ static Status call_begin(ExprState *s, uint32_t id, const uint16_t *sel, uint32_
     return step_output(s, id, out);
 }
 
+/* Returns whether the step makes one string for all rows of this batch, such as of the left row of a nested loop. */
+static bool makes_constant_string(const ExprState *s, uint32_t id)
+{
+    const Step *t = &s->program->steps[id];
+    return t->type.phys == P_STR && !t->row_free && (t->expr->facts & EXPR_HAS_VOLATILE) == 0 &&
+           all_constant(s->argv, t->nargs);
+}
+
 /* Evaluates the arguments and runs the step, unless an abandoned slice has saved its result. */
 static inline Status eval_with_arguments(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n)
 {
@@ -272,6 +279,9 @@ static inline Status eval_with_arguments(ExprState *s, uint32_t id, StepRun *run
     }
     TRY(call_begin(s, id, sel, n, &out));
     s->steps[id].v = out;
+    if (s->slices != NULL && makes_constant_string(s, id)) {
+        return step_run_constant(s, id, run, sel, n, out);
+    }
     return slices != NULL && slices->may_abandon ? step_run_unrepeatable(s, id, run, sel, n, out)
                                                  : run(s, id, sel, n, out);
 }

@@ -237,10 +237,6 @@ STATUS eval_long_substring(ExprState *s, uint32_t id, const uint16_t *sel, uint3
 void references_analyze(ExprState *s);
 bool root_passes_references(const ExprState *s, uint32_t i);
 
-/* slices.c: fn_invoke for arguments that are all constant. Fewer rows would not make its result smaller. */
-STATUS slice_invoke_constant(ExprState *s, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n,
-                             Vector *out);
-
 /* eval_serial.c: CallSite.arg_serial of all steps. */
 uint64_t step_arg_serial(const FnCtx *fx, unsigned arg, const StrView *value);
 
@@ -264,6 +260,8 @@ void slices_free(ExprState *s);
 typedef Status StepRun(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, Vector *out);
 /* Calls `run` in a slice that may be abandoned, so that no call is interrupted and the results can be saved. */
 STATUS step_run_unrepeatable(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n, Vector *out);
+/* Calls `run` once for all rows, which have equal arguments. Fewer rows would not make the result smaller. */
+STATUS step_run_constant(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n, Vector *out);
 /* Makes the step's saved result for the row its result, if there is one. */
 STATUS step_take_saved(ExprState *s, uint32_t id, uint32_t row, bool *out_is_saved);
 /* Copies the selected rows to the same rows of `to`, strings into its heap. Returns false if memory runs out. */

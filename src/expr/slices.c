@@ -149,23 +149,6 @@ uint32_t slice_begin(ExprState *s, const uint16_t *sel, uint32_t n)
     return n;
 }
 
-Status slice_invoke_constant(ExprState *s, const FnCall *call, const Vector *const *args, const uint16_t *sel,
-                             uint32_t n, Vector *out)
-{
-    ExprSlices *x = s->slices;
-    const bool may_abandon = x->may_abandon, was_full = x->is_full;
-    const size_t before = budget_used(&x->budget);
-    x->may_abandon = false;
-    const Status st = fn_invoke(&s->fx, call, args, sel, n, out);
-    x->may_abandon = may_abandon;
-    if (budget_used(&x->budget) > before + COMPUTED_LONG_BYTES || x->is_full != was_full) {
-        x->constant_bytes += MAX(budget_used(&x->budget), before + 1) - before;
-        x->is_full = was_full;
-        budget_set_limit(&x->budget, MAX(x->bytes_max + x->constant_bytes, budget_used(&x->budget)));
-    }
-    return st;
-}
-
 static Status abandon(ExprState *s, const uint16_t *sel, uint32_t n)
 {
     COUNT_PATH(slice_abandoned);
@@ -207,7 +190,7 @@ Status slice_end(ExprState *s, const uint16_t *sel, uint32_t n, Status st, bool 
     return st;
 }
 
-/* ---- unrepeatable steps ---- */
+/* ---- steps that are not interrupted ---- */
 
 Status step_take_saved(ExprState *s, uint32_t id, uint32_t row, bool *out_is_saved)
 {
@@ -271,4 +254,25 @@ Status step_run_unrepeatable(ExprState *s, uint32_t id, StepRun *run, const uint
     const Status st = !is_kept && out->phys == P_STR ? run_until_full(s, id, run, out) : run(s, id, sel, n, out);
     x->may_abandon = true;
     return st;
+}
+
+Status step_run_constant(ExprState *s, uint32_t id, StepRun *run, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    ExprSlices *x = s->slices;
+    const bool may_abandon = x->may_abandon, was_full = x->is_full;
+    const size_t before = budget_used(&x->budget);
+    x->may_abandon = false;
+    const Status st = run(s, id, NULL, 1, out);
+    x->may_abandon = may_abandon;
+    if (st != ST_OK) {
+        s->error_row = sel_row(sel, 0);
+        return st;
+    }
+    out->kind = VEC_CONSTANT;
+    if (budget_used(&x->budget) > before + COMPUTED_LONG_BYTES || x->is_full != was_full) {
+        x->constant_bytes += MAX(budget_used(&x->budget), before + 1) - before;
+        x->is_full = was_full;
+        budget_set_limit(&x->budget, MAX(x->bytes_max + x->constant_bytes, budget_used(&x->budget)));
+    }
+    return may_abandon && s->program->steps[id].is_unrepeatable ? note_rows(s, id, sel, n) : ST_OK;
 }

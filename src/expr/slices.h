@@ -6,8 +6,8 @@
  * is *abandoned*, and its rows are evaluated again, one at a time. A single row has no limit. The size of later slices
  * follows from the bytes that the last one needed.
  *
- * A call on constants, such as a cast of the outer row of a join, runs once for each slice. Its result does not count,
- * or it would make the slices small and so be computed for each row.
+ * A call or subquery on constants, such as a cast of the outer row of a join, runs once for each slice unless it is
+ * volatile. Its result does not count, or it would make the slices small and so be computed for each row.
  *
  * Built-in functions without effects are simply called again. The results of *unrepeatable* steps, which are volatile
  * functions, routines and subqueries, are saved when a slice is abandoned.

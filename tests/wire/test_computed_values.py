@@ -10,7 +10,7 @@ import sys
 
 import server
 import tap
-from answers import expect, fails, one
+from answers import expect, fails, one, rows
 
 ROWS, KILOBYTES = 1200, 100
 TOTAL = str(ROWS * KILOBYTES * 1024)
@@ -44,6 +44,8 @@ USES = [
     "select sum(octet_length(v)) from t, lateral (select {v} v offset 0) s",
     "select sum(octet_length(v)) from piece p join (select id, {v} v from t offset 0) s on s.id % 400 + 1 = p.id",
     "select sum(size * 1024) from t left join (select md5(body) from piece) p on p.md5 = md5({v})",
+    "select sum(size * 1024) from t left join (select body from piece) p on p.body = {v}",
+    "select sum(size * 1024) from (select distinct on ({v}) size from t) s",
     "with changed as (update t set size = size returning {v} v) select sum(octet_length(v)) from changed",
     "with added as (insert into sink select id, {v} from t returning octet_length(v) n) select sum(n) from added",
     "with added as (insert into parts select id, {v} from t returning octet_length(v) n) select sum(n) from added",
@@ -88,6 +90,46 @@ def an_update_computes_its_values_in_slices():
     c.query("rollback")
 
 
+def a_merge_computes_its_values_in_slices():
+    c.query("begin; insert into sink select id from t where id % 3 = 0")
+    c.query("""merge into sink using t on t.id = sink.id and t.id <= 600
+               when matched then update set v = rpad(t.id::text, 400 * 1024, 'x')
+               when not matched and t.id <= 600 then insert values (t.id, made(t.id, 400))""")
+    expect(c, "select count(*) from sink where v = rpad(id::text, 400 * 1024, 'x')", "600")
+    c.query("rollback")
+
+
+def a_volatile_call_without_arguments_is_bounded():
+    c.query("""create function made_anew() returns text language plpgsql
+               as $$ begin return rpad(nextval('calls')::text, 100 * 1024, 'x'); end $$""")
+    assert calls_of("select sum(octet_length(made_anew())) from t") == (TOTAL, ROWS)
+
+
+def very_long_rows_are_spilled_one_at_a_time():
+    values = "select id, rpad(id::text, case when id % 50 = 0 then 3000000 else 1000 end, 'x') v from t offset 0"
+    expect(c, f"select count(*) from (select v from ({values}) s union select '') u", str(ROWS + 1))
+    expect(c, f"select count(*) from (select id from ({values}) s order by v offset 0) s", str(ROWS))
+
+
+def a_collected_value_is_converted_below_the_join():
+    query = """select piece.id, j -> piece.id, ratio from piece join (
+                 select id % 2 k, to_jsonb(array_agg(id)) j, 1 / (id % 2) ratio from t group by id % 2) g
+               on k = least(piece.id, 1)"""
+    plan = "\n".join(rows(c, f"explain (verbose) {query}"))
+    assert "to_jsonb" in plan.split("Aggregate")[1], plan
+    assert len(rows(c, query)) == 400  # The division fails for the group that the join removes.
+
+
+def a_document_under_a_limit_is_computed_once():
+    one_row = "(select array(select made(t.id, g) from generate_series(1, 2) g) v from t order by -id limit 1) m"
+    for use in ("select v[1] || id from piece, {}",
+                "select v[1] || g from (select v, generate_series(1, 400) g from {}) s"):
+        query = use.format(one_row)
+        plan = "\n".join(rows(c, f"explain (verbose) {query}"))
+        assert "SubPlan" in plan.split("Limit")[1].splitlines()[1], plan  # in the output of that node
+        assert calls_of(f"select count(*) from ({query} offset 0) s (v) where v <> ''") == ("400", 2)
+
+
 def an_error_waits_for_its_row():
     query = "select octet_length(repeat('x', size * 1024 + id)) / (id - 100) from t"
     assert len(c.query(query + " limit 99")[0].rows) == 99
@@ -122,5 +164,8 @@ with server.Server(sys.argv[1], "--set", "memory_limit=64MB", "--set", "synchron
     c.query(SCHEMA)
     tap.run(every_use_is_bounded_and_calls_once_for_each_row, long_values_may_follow_many_short_ones,
             an_abandoned_slice_keeps_the_results_of_volatile_calls, an_update_computes_its_values_in_slices,
-            an_error_waits_for_its_row, a_restart_forgets_the_rest_of_a_slice, a_running_list_is_returned_in_slices,
+            a_merge_computes_its_values_in_slices, a_volatile_call_without_arguments_is_bounded,
+            very_long_rows_are_spilled_one_at_a_time, a_collected_value_is_converted_below_the_join,
+            a_document_under_a_limit_is_computed_once, an_error_waits_for_its_row,
+            a_restart_forgets_the_rest_of_a_slice, a_running_list_is_returned_in_slices,
             a_joined_value_is_not_copied_for_each_row)

@@ -16,6 +16,7 @@
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/join/join.h"
+#include "exec/long_values/computed.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/parallel/shared_build.h"
 #include "exec/parallel/shared_tasks.h"
@@ -273,9 +274,9 @@ static void take_rows(const JoinState *s, const Chunk *in, const Vector *const *
     }
 }
 
-Status join_intake(const JoinState *s, const Chunk *in, JoinIntake *io)
+Status join_intake(const JoinState *s, Op *sender, const Chunk *in, JoinIntake *io)
 {
-    TRY(op_exprs_eval(io->keys, in, in->sel, chunk_rows(in)));
+    TRY(op_exprs_take(io->keys, sender, &in));
     take_rows(s, in, io->keys->values, io);
     return ST_OK;
 }
@@ -593,6 +594,13 @@ static STATUS add_left_without_key(JoinState *s, const Chunk *in)
     return join_add_left(s, in, s->left_keys.values);
 }
 
+Status join_take_keys(const JoinState *s, OpExprs *keys, const Chunk **io_in)
+{
+    const Chunk *in = *io_in;
+    return s->is_stand_in ? op_exprs_eval(keys, in, in->sel, chunk_rows(in))
+                          : op_exprs_take(keys, s->op->child[s->op->wants], io_in);
+}
+
 static STATUS take_input(JoinState *s, const Chunk *in)
 {
     const bool is_right = s->op->wants == 1;
@@ -603,7 +611,7 @@ static STATUS take_input(JoinState *s, const Chunk *in)
         return add_left_without_key(s, in);
     }
     OpExprs *keys = is_right ? &s->right_keys : &s->left_keys;
-    TRY(op_exprs_eval(keys, in, in->sel, chunk_rows(in)));
+    TRY(join_take_keys(s, keys, &in));
     return (is_right ? join_add_right : join_add_left)(s, in, keys->values);
 }
 

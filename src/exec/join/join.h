@@ -126,10 +126,13 @@ typedef struct JoinState {
 } JoinState;
 
 /* hash_join.c. Of `s` these read only what does not change after `open`. */
-/* Evaluates the keys of a right chunk, and sets `row`, `hashes`, `sel` and `n`. */
-STATUS join_intake(const JoinState *s, const Chunk *in, JoinIntake *io);
+/* Evaluates the keys of one slice of the right chunk that `sender` has returned, and sets `row`, `hashes`, `sel` and `n`. */
+STATUS join_intake(const JoinState *s, Op *sender, const Chunk *in, JoinIntake *io);
 /* Adds those rows to tuples that are laid out as the table's, and widens ranges[n_keys] to their keys. */
 STATUS join_add_tuples(const JoinState *s, const JoinIntake *rows, Tuples *to, KeyRange *ranges);
+
+/* Evaluates the keys of the chunk that was asked for. It may shorten *io_in, as op_exprs_take does. */
+STATUS join_take_keys(const JoinState *s, OpExprs *keys, const Chunk **io_in);
 
 /* hash_join.c, for swap.c. Of `in` only the needed columns are read; `keys` have been computed for its rows. */
 STATUS join_add_right(JoinState *s, const Chunk *in, const Vector *const *keys);

@@ -101,7 +101,7 @@ Status join_keep_ahead(JoinState *s, const Chunk *in)
     if (w->ahead == NULL) {
         TRY(rows_new(s->op, s->spread.types[0] + 1, s->n_left_row - 1, s->op->exec->env->work_mem_bytes, &w->ahead));
     }
-    TRY(op_exprs_eval(&s->left_keys, in, in->sel, chunk_rows(in)));
+    TRY(join_take_keys(s, &s->left_keys, &in));
     join_set_left_row(s, in, s->left_keys.values);
     return rows_add_columns(w->ahead, s->left_row + 1, in->sel, chunk_rows(in));
 }

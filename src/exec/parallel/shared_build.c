@@ -92,7 +92,7 @@ static Status take_morsel(const Build *b, Worker *w)
         if (collect_is_full(w->top, budget_used(&s->budget), w->exec->env->work_mem_bytes)) {
             return ST_RETRY;
         }
-        TRY(join_intake(s, rows, &share->intake));
+        TRY(join_intake(s, w->top, rows, &share->intake));
         TRY(join_add_tuples(s, &share->intake, &share->waiting, share->ranges));
         TRY(worker_next(w, &rows));
     }

@@ -8,6 +8,7 @@
  * the pages in memory, and the open files. Only adjacent runs are merged, so rows with equal keys keep their order.
  */
 #include "base/binary_heap.h"
+#include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "exec/sort/sorter.h"
 
@@ -264,8 +265,7 @@ static uint32_t merge_width(const Sorter *s)
 {
     uint64_t page_bytes = RUN_PAGE_BYTES;
     for (const SorterRun *run = s->runs; run < s->runs + s->n_runs; run++) {
-        const uint64_t row_bytes = rows_bytes(run->rows) / (rows_count(run->rows) + 1);
-        page_bytes = row_bytes > page_bytes ? row_bytes : page_bytes;
+        page_bytes = MAX(page_bytes, rows_most_page_strings(run->rows) / 2); /* A usual page has twice its size in strings. */
     }
     size_t pages = collect_allowance(s->op, 0, s->memory_bytes) / (2 * page_bytes);
     uint32_t max = pages < MERGE_MIN ? MERGE_MIN : pages > MERGE_MAX ? MERGE_MAX : (uint32_t)pages;

@@ -271,6 +271,7 @@ static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (in != NULL) {
         m->in = in;
         m->in_at = 0;
+        whens_begin_chunk(&m->whens);
     }
     while (m->in != NULL) {
         Batch *written = op->node->n_columns > 0 ? unreturned(m) : NULL;

@@ -3,8 +3,10 @@
  */
 #include "exec/write/merge_when.h"
 
+#include "base/minmax.h"
 #include "base/try.h"
 #include "exec/route/route.h"
+#include "expr/slices.h"
 
 struct WhenClause {
     const PhysicalWhen *plan;
@@ -111,25 +113,66 @@ static STATUS take(Whens *w, WhenClause *c, const Chunk *in)
     return n > 0 && c->plan->action != NULL ? fetch(w, c, in, tids, n) : ST_OK;
 }
 
-/* A later clause may have ended the round before some of the batch's rows. */
-static STATUS compute(const Whens *w, Batch *b, const Chunk *in)
+/* Takes the rows out of the batch before which another clause has ended the round. Returns whether there were any. */
+static bool trim(const Whens *w, Batch *b)
 {
+    const uint32_t n = b->n;
     while (b->next < b->n && batch_number(b, b->n - 1) > w->numbers[w->n - 1]) {
-        b->limit = --b->n;
+        b->n--;
     }
-    return b->next < b->n ? batch_compute(b, in) : ST_OK;
+    b->limit = MIN(b->limit, b->n);
+    return b->n < n;
+}
+
+/*
+ * Computes the new values of all clauses. One whose values are many bytes ends the round after a slice. The conditions of
+ * the later rows, and their values in the clauses before it, are then computed again, so those must not be volatile.
+ */
+static STATUS compute(Whens *w, const Chunk *in)
+{
+    const WhenClause *end = w->clauses + w->op->node->u.merge_into.n_whens;
+    bool may_end_round = true;
+    for (const WhenClause *c = w->clauses; c < end; c++) {
+        may_end_round &= !c->condition.is_volatile;
+    }
+    for (WhenClause *c = w->clauses; c < end; c++) {
+        Batch *b = &c->batch;
+        (void)trim(w, b);
+        const uint32_t n = b->n;
+        if (b->next == n) {
+            continue;
+        }
+        TRY(may_end_round ? batch_compute_slice(b, in) : batch_compute(b, in));
+        while (b->n > 0 && b->n < n && w->numbers[w->n - 1] > batch_number(b, b->n - 1)) {
+            w->n--;
+        }
+        may_end_round &= !b->values.is_volatile && !b->generated.is_volatile && !b->checks.is_volatile;
+    }
+    for (WhenClause *c = w->clauses; c < end; c++) {
+        if (trim(w, &c->batch)) {
+            expr_forget_rest(c->batch.values.state);
+        }
+    }
+    return ST_OK;
 }
 
 STATUS whens_deal(Whens *w, const Chunk *in)
 {
     memset(w->taken, 0, w->n * sizeof *w->taken);
     for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
-        TRY(take(w, &w->clauses[i], in));
+        w->n = MIN(w->n, expr_next_slice_rows(w->clauses[i].batch.values.state));
     }
     for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
-        TRY(compute(w, &w->clauses[i].batch, in));
+        TRY(take(w, &w->clauses[i], in));
     }
-    return ST_OK;
+    return compute(w, in);
+}
+
+void whens_begin_chunk(Whens *w)
+{
+    for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
+        expr_forget_rest(w->clauses[i].batch.values.state);
+    }
 }
 
 /* ---- writing ---- */

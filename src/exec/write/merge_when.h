@@ -32,9 +32,11 @@ void whens_end(Whens *w); /* also of a zeroed one */
 
 /*
  * Begins the round that the caller has put into n, numbers, tids and has_source. `in` has the child's columns, and stays valid until all is written.
- * It lowers n if the actions read many bytes of long values.
+ * It lowers n if the actions read or compute many bytes of long values.
  */
 STATUS whens_deal(Whens *w, const Chunk *in);
+/* Says that the next round has rows of another chunk. */
+void whens_begin_chunk(Whens *w);
 /*
  * Does to the row at position *io_at what its clause says, counts it, and steps behind it; rows that are inserted go several at a time.
  * Results as txn_update: but for TXN_ROW_OK it was one matched row, which is left as it was.
