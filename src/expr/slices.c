@@ -139,11 +139,12 @@ uint32_t slice_begin(ExprState *s, const uint16_t *sel, uint32_t n)
     ASSERT(x->single_rows_end == 0 || sel_row(sel, 0) >= x->next_row); /* S3 */
     if (x->is_full || x->constant_bytes > 0 || budget_used(&x->budget) > x->bytes_max / 4) {
         free_strings(s);
-        budget_set_limit(&x->budget, x->bytes_max);
     }
     x->uses_saved = x->single_rows_end > 0;
     n = MIN(n, expr_next_slice_rows(s));
     x->may_abandon = n > 1;
+    budget_set_limit(&x->budget,
+                     x->may_abandon ? x->bytes_max : 0); /* A limit would refuse the hold of a shared block. */
     x->is_full = x->is_abandoned = false;
     x->constant_bytes = 0;
     return n;
@@ -272,7 +273,7 @@ Status step_run_constant(ExprState *s, uint32_t id, StepRun *run, const uint16_t
     if (budget_used(&x->budget) > before + COMPUTED_LONG_BYTES || x->is_full != was_full) {
         x->constant_bytes += MAX(budget_used(&x->budget), before + 1) - before;
         x->is_full = was_full;
-        budget_set_limit(&x->budget, MAX(x->bytes_max + x->constant_bytes, budget_used(&x->budget)));
+        budget_set_limit(&x->budget, may_abandon ? MAX(x->bytes_max + x->constant_bytes, budget_used(&x->budget)) : 0);
     }
     return may_abandon && s->program->steps[id].is_unrepeatable ? note_rows(s, id, sel, n) : ST_OK;
 }

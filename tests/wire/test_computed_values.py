@@ -63,7 +63,7 @@ def calls_of(query):
 
 def every_use_is_bounded_and_calls_once_for_each_row():
     for number, use in enumerate(USES):
-        for value in VALUES[1], VALUES[number % len(VALUES)]:
+        for value in VALUES[1], VALUES[0 if "left join" in use else number % len(VALUES)]:  # A volatile key is no key.
             query = use.format(v=value)
             assert calls_of(query) == (TOTAL, ROWS * ("calls" in value or "made" in value)), query
 
