@@ -28,7 +28,8 @@
  *  M2  used <= drawn <= limit at every level, also under concurrent charges (while a limit lowered below `used` is being
  *      worked off: charges fail). The credit of a BudgetRelief counts as part of the limit.
  *  M3  budget_done asserts that nothing is charged any more: a leak is an abort in tests, not a slow death.
- *  M4  drawn(child), summed over children, <= used(parent).
+ *  M4  drawn(child), summed over children, <= used(parent), except that a shared block counts in each child that
+ *      holds it (base/shared_block.h).
  *
  * Fault injection: a MemFault hung on a root budget fails the n-th allocation below it (see mem_alloc).
  *
@@ -66,11 +67,15 @@ typedef enum BudgetShare {
 struct Budget;
 typedef struct BudgetRelief {
     /*
-     * Tries to get `bytes` and `leave_bytes` free in the budget. It is called with whatever locks the charging thread holds,
-     * and may wait for a bounded time. False: another attempt to charge is useless.
+     * Tries to get `bytes` and `leave_bytes` free in the budget. `b` is that budget, or the child that draws on it. It is
+     * called with whatever locks the charging thread holds, and may wait for a bounded time. False: another attempt to
+     * charge is useless.
      */
     bool (*make_room)(struct BudgetRelief *relief, const struct Budget *b, size_t bytes, size_t leave_bytes);
-    /* A thread that holds a lock or a latch (guard_hold) may pass the limit by so much: the owner may be waiting for it. */
+    /*
+     * A thread that holds a lock or a latch (guard_hold) may pass the limit by so much: the owner may be waiting for it.
+     * Other threads may pass it by half of that, unless they charge for a large client (base/small_client.h).
+     */
     _Atomic size_t credit_bytes;
 } BudgetRelief;
 
