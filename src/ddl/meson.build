@@ -19,6 +19,7 @@ ddl_sources = files(
   'wrong_kind.c',
   'extension/contents.c',
   'extension/ddl_extension.c',
+  'extension/displace.c',
   'extension/install.c',
   'extension/row.c',
   'extension/script.c',

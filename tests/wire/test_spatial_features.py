@@ -120,6 +120,29 @@ def topology_and_geocoder_load_while_unused():
     expect(copy, "select name from tiger.geocode_settings union all select name from topology.topology", "debug")
 
 
+def own_functions_displace_those_that_release_0_5_lacked():
+    own = """create function gis.st_3dmakebox(gis.geometry, gis.geometry) returns text language sql return 'own box';
+             create or replace function gis.dropgeometrytable(varchar, varchar, varchar) returns text
+               language sql return 'own drop';
+             create aggregate gis.st_polygonize(gis.geometry) (sfunc = gis.st_makeline, stype = gis.geometry)"""
+    calls = """select gis.st_3dmakebox('POINT(0 0)'::gis.geometry, 'POINT(1 1)'::gis.geometry),
+                      gis.dropgeometrytable('', '', 't'), gis.dropgeometrytable('t')"""
+    plain.query("create database own")
+    plain.query("create database own_copy")
+    c = server.connect(database="own")
+    c.query(f"{EXTENSION}; create role guest; grant all on schema gis to guest")
+    fails(c, f"set local role guest; {own}", "42723")
+    fails(c, "create function gis.st_x(gis.geometry) returns int language sql return 1", "42723")
+    fails(c, f"create view box as select gis.st_3dmakebox('POINT(0 0)', 'POINT(1 1)')::text; {own}", "2BP01")
+    c.query(f"{own}; alter extension postgis update")
+    expect(c, calls, "own box|own drop|public.t dropped.")
+    address = ["-h", server.host, "-p", str(server.port), "-U", "postgres"]
+    dump = subprocess.run(["pg_dump", *address, "--schema-only", "own"], check=True, capture_output=True).stdout
+    subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", *address, "own_copy"], input=dump, check=True,
+                   stdout=subprocess.DEVNULL)
+    expect(server.connect(database="own_copy"), calls, "own box|own drop|public.t dropped.")
+
+
 def a_follower_answers():
     with Cluster(PROGRAM) as cluster:
         filled(cluster.leader().connect())
@@ -138,4 +161,5 @@ with Server(PROGRAM) as server:
     expected = answers(plain)
     assert all(expected) and len(expected[-1][0]) > 1000
     tap.run(frozen_partitions_and_their_dump, feeds_and_projections, policies_and_privileges, limits_and_refusals,
-            topology_and_geocoder_load_while_unused, a_follower_answers, shards_answer)
+            topology_and_geocoder_load_while_unused, own_functions_displace_those_that_release_0_5_lacked,
+            a_follower_answers, shards_answer)

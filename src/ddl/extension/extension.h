@@ -38,6 +38,12 @@ STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const Exten
 /* Runs the script of a built-in extension's supplement in the same way. */
 STATUS extension_run_supplement(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role);
 
+/*
+ * Drops an existing routine whose signature a new one is about to take, if it belongs to an extension's supplement and
+ * the current role owns that extension. Fails with 2BP01 if an object uses the routine.
+ */
+STATUS extension_displace_routine(Ddl *d, Oid routine, Str name, bool *out_is_gone);
+
 /* Creates the schema that a control file asks for, as the current role. */
 STATUS extension_create_schema(Ddl *d, const char *name);
 

@@ -3,9 +3,9 @@
  *
  * Both walk a path of versions. For each they find the prerequisites, write the row of pg_extension and run the script.
  */
-#include "catalog/objects/routine.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/extension/extension.h"
+#include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "session/statement/script.h"
 #include "types/opclass/opclass.h"
@@ -166,12 +166,16 @@ static Status apply_updates(Install *x, NameList path)
 static Status needs_supplement(const Install *x, bool *out)
 {
     const ExtensionSupplement *s = x->control.built_in != NULL ? x->control.built_in->supplement : NULL;
-    const FnRow *first = NULL;
+    CatRow found = {0};
     *out = false;
-    if (s != NULL && catalog_active_format(x->d->v->catalog) >= s->format) {
-        TRY(catalog_routine(x->d->cx, x->d->v, s->functions[0], &first));
-        *out = first == NULL;
+    if (s == NULL || catalog_active_format(x->d->v->catalog) < s->format) {
+        return ST_OK;
     }
+    for (uint32_t i = 0; i < s->n_functions && found.values == NULL;
+         i++) { /* Users' functions may have displaced some. */
+        TRY(object_row(x->d, &ROUTINE_CLASS, s->functions[i], &found));
+    }
+    *out = found.values == NULL;
     return ST_OK;
 }
 

@@ -7,6 +7,7 @@
 #include "catalog/extension/members.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
+#include "ddl/extension/extension.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
 
@@ -221,6 +222,11 @@ Status routine_store(Ddl *d, RoutineNew *r, bool replace, Oid *out_oid)
     const Str name = cat_get_str(&r->row[pg_proc_proname]);
     CatRow old;
     TRY(routine_find(d, cat_get_oid(&r->row[pg_proc_pronamespace]), name, r->inputs, r->n_inputs, &old));
+    if (old.values != NULL) {
+        bool is_gone = false;
+        TRY(extension_displace_routine(d, cat_get_oid(&old.values[pg_proc_oid]), name, &is_gone));
+        old.values = is_gone ? NULL : old.values;
+    }
     if (old.values != NULL && !replace) {
         return ddl_fail(d, -1, ST_DUPLICATE_FUNCTION, "function \"%.*s\" already exists with same argument types",
                         (int)name.len, name.p);

@@ -74,12 +74,15 @@ typedef struct ExtensionLibraries {
 /*
  * The objects that a later format has added to a released extension. CREATE EXTENSION makes them once that format is
  * active, and ALTER EXTENSION ... UPDATE adds them to a database that lacks them. The version stays the same.
+ * A function of the extension's owner may take the place of one of them (ddl/extension/displace.c).
  */
 typedef struct ExtensionSupplement {
     uint8_t format;
-    const Oid *functions; /* rows of the extension's list; a database has either all of them or none */
+    const Oid *functions; /* rows of the extension's list; a database gets either all of them or none */
     uint32_t n_functions;
     const char *script;
+    const char
+        *script_function; /* the name of the functions that the script creates, which do not depend on each other */
 } ExtensionSupplement;
 
 typedef struct Extension {

@@ -156,7 +156,8 @@ static const char script_of_format_7[] =
 static const ExtensionSupplement supplement = {.format = 7,
                                                .functions = functions_of_format_7,
                                                .n_functions = ARRAY_LEN(functions_of_format_7),
-                                               .script = script_of_format_7};
+                                               .script = script_of_format_7,
+                                               .script_function = "dropgeometrytable"};
 
 const Extension postgis_extension = {
     .name = "postgis",
