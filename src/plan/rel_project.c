@@ -182,8 +182,8 @@ static bool is_collected(const Logical *aggregate, const Expr *column)
     const LogicalExprs *calls = &aggregate->u.aggregate.aggregates;
     for (uint32_t i = 0; i < calls->n && column->type.phys == P_STR && column->type.oid != OID_NUMERIC; i++) {
         if (aggregate->columns.v[aggregate->u.aggregate.keys.n + i].id == column->u.column) {
-            const char *name = calls->v[i]->u.aggregate->fn->name;
-            return strcmp(name, "min") != 0 && strcmp(name, "max") != 0;
+            const AggRow *agg = calls->v[i]->u.aggregate->agg;
+            return agg == NULL || agg->sort_operator == 0; /* min and max have one */
         }
     }
     return false;
@@ -232,7 +232,7 @@ static Status keep_conversions(Planner *p, const Logical *l, const Logical *aggr
     return has_conversion ? make_kept(&k, l, out_kept) : ST_OK;
 }
 
-/* Finds a correlated subquery that returns a string, or a call that makes a document, an array or a shape of a column. */
+/* Finds a correlated subquery that returns a string, or a call that makes a document, a row, an array or a shape of a column. */
 static ExprVisit find_structure(void *found, const Expr *e)
 {
     const Oid type = e->type.oid;
@@ -240,7 +240,7 @@ static ExprVisit find_structure(void *found, const Expr *e)
     const bool is_text = type == OID_TEXT || type == OID_VARCHAR || type == OID_BPCHAR || type == OID_NAME;
     if (e->kind == EXPR_SUBLINK) {
         *(bool *)found |= is_string && ((const LogicalQuery *)e->u.sublink->query)->n_outer > 0;
-    } else if (e->kind == EXPR_CALL && !e->u.call->relabel) {
+    } else if (e->kind == EXPR_ROW || (e->kind == EXPR_CALL && !e->u.call->relabel)) {
         *(bool *)found |= is_string && !is_text && (e->facts & EXPR_HAS_COLUMN) != 0;
     }
     return EXPR_DESCEND;
