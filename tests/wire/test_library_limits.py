@@ -115,9 +115,12 @@ def gmp_does_not_leak() -> None:
 
 def a_call_at_the_end_of_the_stack_does_not_overflow_it() -> None:
     """The function recurses until that fails, and then tries the call at each level on its way back."""
-    for call in ("xpath(repeat('1+', 4000) || '1', '<r/>')",
+    for call in ("xpath(repeat('1+', 4000) || '1', '<r/>')", "xpath(repeat('0or', 4000) || '1', '<r/>')",
                  "xpath(repeat('(', 480) || '1' || repeat(')', 480), '<r/>')",
                  "xpath(repeat('/r[', 480) || '1' || repeat(']', 480), '<r/>')", "xpath(repeat('/r[1]', 4000), '<r/>')",
+                 "xpath('/', (repeat('<a>', 250) || n || repeat('</a>', 250))::xml)",
+                 "xmlserialize(content (repeat('<a>', 250) || n || repeat('</a>', 250))::xml as text indent)",
+                 "('<!DOCTYPE r [<!ELEMENT r ' || repeat('(', 120) || 'a' || repeat(')', 120) || '>]><r/>' || n)::xml",
                  f"xpath('/', ({entities(6, 250)} || n)::xml)",
                  f"xmlserialize(content ({entities(6, 250)} || n)::xml as text indent)",
                  "sqrt(repeat('7', 131000)::numeric)", "power(('1.' || repeat('3', 16000))::numeric, 100000)",
@@ -131,9 +134,38 @@ def a_call_at_the_end_of_the_stack_does_not_overflow_it() -> None:
         expect(db, "select deepest('')", "t")
 
 
+def long_but_flat_xml_needs_no_more_stack() -> None:
+    """The sequence counts the levels that the function goes back from the end of the stack until the call succeeds."""
+    db.query("""create sequence levels;
+                create function go_back(path text, document text) returns bool language plpgsql as $$ begin
+                    return go_back(path, document);
+                exception when statement_too_complex then
+                    perform nextval('levels');
+                    return xpath_exists(path, document::xml);
+                end $$""")
+
+    def levels_back(path: str, document: str) -> int:
+        db.query(f"select setval('levels', 1); select go_back({path}, {document})")
+        return int(one(db, "select currval('levels')"))
+
+    least = levels_back("""'"-"'""", ELEMENTS.format(1))
+    assert levels_back("""'"' || repeat('-', 10000) || '"'""", ELEMENTS.format(1)) <= least + 1
+    assert levels_back("""'"-"'""", ELEMENTS.format(1000)) <= least + 1
+    declared = """string_agg(format('<!ENTITY e%s "<a><b>&amp;</b></a>">', i), '')"""
+    expect(db, f"select xml_is_well_formed('<!DOCTYPE r [' || {declared} || ']><r>&e1;</r>') "
+           "from generate_series(1, 20000) i", "t")
+
+
 def long_xml_calls_heed_a_timeout() -> None:
     hasty = server.connect(statement_timeout="300", timeout=120)
     fails(hasty, f"select xpath('count(//a/following-sibling::a)', {ELEMENTS.format(10000)}::xml)", CANCELED)
+    # The watcher of one evaluation stays for the next row, and for the next column.
+    paths = "'count(/r/a)', 'count(//a/following-sibling::a)'"
+    fails(hasty, f"select xpath(p, {ELEMENTS.format(10000)}::xml) from unnest(array[{paths}]) p", CANCELED)
+    fails(hasty, f"select * from xmltable('/r' passing ({ELEMENTS.format(10000)}::xml) columns n int path 'count(a)', "
+          "m int path 'count(a/following-sibling::a)')", CANCELED)
+    expect(db, f"select sum(n) from xmltable('/r/a[position() < 4]' passing ({ELEMENTS.format(10000)}::xml) "
+           "columns n int path 'count(../a)')", "30000")
     expect(db, "select xml_is_well_formed('<r><!--' || repeat('-- ', 3000000) || '--></r>')", "f")
     expect(db, "select xml_is_well_formed('<!DOCTYPE r [<!ENTITY % p \"<!--' || repeat('x', 1000000) || '-->\">' "
                "|| repeat('%p;', 1000000) || ']><r>')", "f")
@@ -161,11 +193,14 @@ def the_case_of_a_long_text_is_that_of_its_words() -> None:
 
 
 def rules_with_too_many_spellings_are_refused() -> None:
-    for rule in "K" * 40, "\u1ec7" * 14, "'<\u00c5" + "\u00c5" * 30 + "'", "x" + "".join(map(chr, range(0x5b0, 0x5bd))):
+    for rule in ("K" * 40, "\u1ec7" * 14, "é" * 12 + "o", "'<\u00c5" + "\u00c5" * 30 + "'",
+                 "x" + "".join(map(chr, range(0x5b0, 0x5bd)))):
         fails(db, f"create collation slow (provider = icu, locale = 'und', rules = $$&a < {rule}$$)", "54000")
     letters = " < ".join("áàảãạấầẩẫậắằẳẵặéèẻẽẹếềểễệ")
     db.query(f"create collation many (provider = icu, locale = 'und', rules = '&z < {letters} # {'K' * 40}')")
     expect(db, "select 'z' < 'ệ' collate many", "t")
+    for rules in "&z < 'příliš žluťoučký'", "&강원특별자치도 = x", f"&{'K' * 15} < x / {'K' * 15}", "&z < " + "ệ" * 6:
+        db.query(f"create collation cheap (provider = icu, locale = 'und', rules = $${rules}$$); drop collation cheap")
 
 
 server = Server(sys.argv[1], "--set", "buffer_pool_size=16MB", "--set", "memory_limit=256MB", "--set", "autovacuum=off",
@@ -178,6 +213,7 @@ with server:
     for name, locale in ("root", "und"), ("greek", "el"), ("dutch", "nl"):
         db.query(f"create collation {name} (provider = icu, locale = '{locale}')")
     tap.run(icu_does_not_leak, libxml2_does_not_leak, pcre2_does_not_leak, gmp_does_not_leak,
-            a_call_at_the_end_of_the_stack_does_not_overflow_it, long_xml_calls_heed_a_timeout,
+            a_call_at_the_end_of_the_stack_does_not_overflow_it, long_but_flat_xml_needs_no_more_stack,
+            long_xml_calls_heed_a_timeout,
             xpath_has_linear_string_functions, the_case_of_a_long_text_is_that_of_its_words,
             rules_with_too_many_spellings_are_refused)

@@ -117,6 +117,7 @@ enum { MESSAGE_BYTES = 200, TREE_BYTES_PER_BYTE = 4, TREE_BYTES_PER_NODE = 160 }
 enum { DEFAULTS_BYTES = 10 * 1000 * 1000, DEFAULTS_FACTOR = 4 };
 /* The depth of a document or of one entity, and what a recursion over a tree takes. */
 enum { LEVELS_MAX = 256, STACK_BYTES_PER_LEVEL = 256 };
+enum { STACK_BYTES_MIN = 48 * 1024 }; /* for the parser, which recurses within a DTD */
 
 typedef struct Parsing {
     char text[MESSAGE_BYTES];
@@ -189,16 +190,20 @@ static bool may_continue(xmlParserCtxt *parser, const xmlChar *markup)
     return parser->wellFormed != 0;
 }
 
-/*
- * libxml2 limits the depth of each entity, but not that of their sum, and recurses to copy a tree. The room that is checked
- * here also serves those who later copy or indent this tree.
- */
+/* libxml2 recurses to copy a tree. The room that is checked here also serves those who later copy or indent this tree. */
+static void check_stack(const Parsing *parsing, size_t levels)
+{
+    if (parsing->meter->status == ST_OK && !os_stack_ok(STACK_BYTES_PER_LEVEL * levels)) {
+        parsing->meter->status = err_set(parsing->meter->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+}
+
+/* libxml2 limits the depth of each entity, but not that of their sum. */
 static xmlEntity *find_entity(void *parser, const xmlChar *name)
 {
     const Parsing *parsing = ((xmlParserCtxt *)parser)->_private;
-    if (parsing != NULL && parsing->entity_levels > 0 && parsing->meter->status == ST_OK &&
-        !os_stack_ok(STACK_BYTES_PER_LEVEL * (parsing->entity_levels + 2 * (size_t)LEVELS_MAX))) {
-        parsing->meter->status = err_set(parsing->meter->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    if (parsing != NULL && parsing->entity_levels > 0) {
+        check_stack(parsing, parsing->entity_levels + 2 * (size_t)LEVELS_MAX);
     }
     return may_continue(parser, NULL) ? xmlSAX2GetEntity(parser, name) : NULL;
 }
@@ -243,6 +248,17 @@ static void declare_attribute(void *parser, const xmlChar *element, const xmlCha
     (void)may_continue(parser, NULL);
 }
 
+static bool is_predefined_reference(const char *reference)
+{
+    static const char *const references[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;", "&#"};
+    for (size_t i = 0; i < ARRAY_LEN(references); i++) {
+        if (strncmp(reference, references[i], strlen(references[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the greatest number of elements that are open at a reference within the entity's content, or more. */
 static size_t levels_around_references(const char *content)
 {
@@ -254,7 +270,7 @@ static size_t levels_around_references(const char *content)
             open++;
         } else if (*c == '<' && is_exact && open > 0) {
             open--;
-        } else if (*c == '&' && open > levels) {
+        } else if (*c == '&' && open > levels && !is_predefined_reference(c)) {
             levels = open;
         }
     }
@@ -290,6 +306,9 @@ static void start_element(void *arg, const xmlChar *name, const xmlChar *prefix,
     xmlParserCtxt *parser = arg;
     Parsing *parsing = parser->_private;
     size_t bytes = 0;
+    if (parsing != NULL) {
+        check_stack(parsing, STACK_BYTES_MIN / STACK_BYTES_PER_LEVEL + (size_t)parser->nameNr);
+    }
     if (!may_continue(parser, NULL)) {
         return;
     }
@@ -370,8 +389,7 @@ static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, 
     *out_tree = (XmlTree){.meter.cx = cx};
     *parsing = (Parsing){.meter = &out_tree->meter};
     TRY(ctx_poll(cx));
-    if (!os_stack_ok(OS_STACK_RESERVE +
-                     STACK_BYTES_PER_LEVEL * (text.len / 4 < LEVELS_MAX ? text.len / 4 : LEVELS_MAX))) {
+    if (!os_stack_ok(STACK_BYTES_MIN)) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     if (!xml_split(text, &parts)) {

@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "types/array/array.h"
 #include "types/array/record.h"
+#include "os/thread.h"
 #include "types/kernels.h"
 #include "types/srf_rows.h"
 #include "types/xml/xml.h"
@@ -18,6 +19,7 @@ enum { UNWATCHED_STEPS_MAX = 8192, XPATH_STEPS_MAX = 200 * 1000 * 1000 };
 
 typedef struct Search {
     FnCtx *fx;
+    XpathWatcher *watcher; /* NULL until an evaluation is long; it may outlive the search */
     XmlTree tree;
     xmlXPathContext *context;
     xmlXPathObject *found;
@@ -54,35 +56,45 @@ static Status declare_namespaces(Search *s, const StrView *pairs)
     return ST_OK;
 }
 
-/* libxml2 recurses for each operator, step and bracket, up to 5,000 levels, and does not look at the stack. */
+/*
+ * libxml2 recurses for each operator, step and bracket, up to 5,000 levels, and does not look at the stack. It does not
+ * recurse within string literals or for white space. Letters count, because "or" needs no space around it.
+ */
 static size_t stack_bytes_for(Str path)
 {
-    enum { BASE_BYTES = 32 * 1024, LETTER_BYTES = 128, OTHER_BYTES = 512, BYTES_MAX = 3 * 1024 * 1024 };
+    enum { BASE_BYTES = 32 * 1024, WORD_BYTES = 128, OTHER_BYTES = 512, BYTES_MAX = 3 * 1024 * 1024 };
     size_t bytes = BASE_BYTES;
+    char quote = '\0';
     for (size_t i = 0; i < path.len && bytes < BYTES_MAX; i++) {
-        const char c = (char)(path.p[i] | ('a' - 'A'));
-        bytes += (c >= 'a' && c <= 'z') || (uint8_t)c > INT8_MAX ? LETTER_BYTES : OTHER_BYTES;
+        const char c = path.p[i], lower = (char)(c | ('a' - 'A'));
+        if (quote != '\0') {
+            quote = (char)(c == quote ? '\0' : quote);
+        } else if (c == '"' || c == '\'') {
+            quote = c;
+            bytes += OTHER_BYTES;
+        } else if ((lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9') || (uint8_t)c > INT8_MAX) {
+            bytes += WORD_BYTES;
+        } else if (!ascii_space(c)) {
+            bytes += OTHER_BYTES;
+        }
     }
     return bytes;
 }
 
 /* Sets s->found, which is NULL after any failure. Returns whether the evaluation was stopped by its limit of steps. */
 static bool evaluate_within(Search *s, const xmlChar *expression, xmlNode *from, unsigned long steps_max,
-                            bool is_watched)
+                            XpathWatcher *watcher)
 {
     xmlXPathContext *context = s->context;
     const int size = context->contextSize, position = context->proximityPosition;
-    XpathWatcher watcher = {0};
     xmlXPathFreeObject(s->found);
     context->node = from;
     context->opCount = 0;
     context->opLimit = steps_max;
     xml_meter_watch(&s->tree.meter, &context->opLimit);
-    if (is_watched) {
-        xpath_watcher_start(&watcher, s->fx->cx, &context->opLimit);
-    }
+    xpath_watcher_watch(watcher, &context->opLimit);
     s->found = xmlXPathEval(expression, context);
-    xpath_watcher_stop(&watcher);
+    xpath_watcher_watch(watcher, NULL);
     xml_meter_watch(NULL, NULL);
     if (context->opCount < context->opLimit) {
         return false;
@@ -95,7 +107,20 @@ static bool evaluate_within(Search *s, const xmlChar *expression, xmlNode *from,
     return true;
 }
 
-/* Sets s->found. Most evaluations are short. The others start again with a watcher, which costs a thread. */
+static Status check_found(const Search *s, bool is_stopped)
+{
+    Error *err = s->fx->cx->err;
+    if (s->found != NULL) {
+        return ST_OK;
+    }
+    return is_stopped ? err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "XPath expression takes too many steps")
+                      : err_set(err, ST_DATA_EXCEPTION, "invalid XPath expression");
+}
+
+/*
+ * Sets s->found. Most evaluations are short. The first that is not starts again with a watcher, which costs a thread and
+ * stays for the later ones.
+ */
 static Status find(Search *s, const StrView *path, xmlNode *from)
 {
     Ctx *cx = s->fx->cx;
@@ -109,22 +134,22 @@ static Status find(Search *s, const StrView *path, xmlNode *from)
     if (!os_stack_ok(stack_bytes_for(strview_str(path)))) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    bool is_stopped = evaluate_within(s, expression, from, UNWATCHED_STEPS_MAX, false);
-    TRY(s->tree.meter.status);
-    if (is_stopped) {
-        is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, true);
+    if (s->watcher == NULL) {
+        const bool is_long = evaluate_within(s, expression, from, UNWATCHED_STEPS_MAX, NULL);
         TRY(s->tree.meter.status);
+        if (!is_long) {
+            return check_found(s, false);
+        }
+        s->watcher = xpath_watcher_new(cx);
     }
+    bool is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, s->watcher);
+    TRY(s->tree.meter.status);
     if (is_stopped && s->context->opLimit != XPATH_STEPS_MAX) {
         TRY(ctx_poll(cx)); /* If it returns, the interrupt has been withdrawn. */
-        is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, false);
+        is_stopped = evaluate_within(s, expression, from, XPATH_STEPS_MAX, NULL);
         TRY(s->tree.meter.status);
     }
-    if (s->found != NULL) {
-        return ST_OK;
-    }
-    return is_stopped ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "XPath expression takes too many steps")
-                      : err_set(cx->err, ST_DATA_EXCEPTION, "invalid XPath expression");
+    return check_found(s, is_stopped);
 }
 
 static Status open_document(Search *s, const StrView *document)
@@ -216,9 +241,10 @@ static Status results(Search *s, Arena *heap, StrView *out_array)
 /* The result is an array of xml, or a boolean that tells whether it would have elements. */
 KERNEL_FN(k_xpath)
 {
+    XpathWatcher *watcher = NULL;
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
-        Search s = {.fx = fx};
+        Search s = {.fx = fx, .watcher = watcher};
         strbuf_init(&s.text, fx->cx->budget);
         Status st =
             evaluate(&s, vec_at(args[0], row), vec_at(args[1], row), fx->call->nargs > 2 ? vec_at(args[2], row) : NULL);
@@ -228,8 +254,13 @@ KERNEL_FN(k_xpath)
             st = results(&s, &out->heap, vec_at(out, row));
         }
         search_done(&s);
+        watcher = s.watcher;
+        if (st != ST_OK) {
+            xpath_watcher_free(watcher);
+        }
         FAIL_IF(st);
     }
+    xpath_watcher_free(watcher);
     return ST_OK;
 }
 
@@ -323,6 +354,7 @@ Status xml_table_rows(FnCtx *fx, SrfState *state, const void *const *values)
     strbuf_init(&s.text, fx->cx->budget);
     const Status st = values[0] != NULL ? add_rows(&s, state, values, &rows) : ST_OK;
     xmlXPathFreeObject(rows);
+    xpath_watcher_free(s.watcher);
     search_done(&s);
     return st;
 }
