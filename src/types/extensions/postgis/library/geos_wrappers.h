@@ -39,9 +39,16 @@ static inline GEOSGeometry *GEOSConcaveHullOfAny_r(GEOSContextHandle_t context, 
 #if SPATIAL_HAS_CONCAVE_HULL
     const int type = GEOSGeomTypeId_r(context, input);
     const bool is_tight = false;
-    return type == GEOS_POLYGON || type == GEOS_MULTIPOLYGON
-               ? GEOSConcaveHullOfPolygons_r(context, input, ratio, is_tight, has_holes)
-               : GEOSConcaveHull_r(context, input, ratio, has_holes);
+    double left = 0, bottom = 0, right = 0, top = 0;
+    if (type != GEOS_POLYGON && type != GEOS_MULTIPOLYGON) {
+        return GEOSConcaveHull_r(context, input, ratio, has_holes);
+    }
+    if (GEOSGeom_getExtent_r(context, input, &left, &bottom, &right, &top) == 0) {
+        return NULL;
+    }
+    /* GEOS crashes if all outer rings lie in one point. */
+    return left == right && bottom == top ? GEOSGeom_createEmptyPolygon_r(context)
+                                          : GEOSConcaveHullOfPolygons_r(context, input, ratio, is_tight, has_holes);
 #else
     (void)context, (void)input, (void)ratio, (void)has_holes;
     return NULL;
