@@ -14,6 +14,7 @@ import shutil
 import signal
 import sys
 import tempfile
+import time
 
 import tap
 from answers import cells, expect, fails, one, sqlstate, wait_until
@@ -132,6 +133,18 @@ def only_large_work_needs_a_worker() -> None:
               f" count(distinct (ST_Contains(large, b), ST_Intersects(large, b))) from shapes, {boxes} b (b)", "0|3")
 
 
+def alternating_polygons_start_no_more_workers() -> None:
+    c = restart()
+    c.query("create temp table discs as select x, ST_Buffer(ST_Point(x, 0), 4, 300) disc"
+            " from generate_series(0, 230, 10) x")
+    radii = "select count(*) filter (where ST_Covers(disc, ST_MakeLine(ST_Point(x, 0), ST_Point(x + 4, 0))))" \
+            " from (select * from discs, generate_series(1, 12) turn order by turn, x) d"
+    expect(c, radii, "288")
+    pool = set(workers())
+    expect(c, radii, "288")
+    assert len(pool) == 16 and set(workers()) == pool
+
+
 def a_cancel_ends_the_worker() -> None:
     c = restart()
     with endless_call(c, "57014") as worker:
@@ -185,6 +198,17 @@ def without_the_program_the_server_computes() -> None:
             assert "rustdb-geos cannot be run" in server.log()
 
 
+def a_broken_program_is_not_started_for_each_call() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        plugin = shutil.copy(pathlib.Path(PROGRAM).with_name("rustdb-spatial.so"), folder)
+        program, starts = pathlib.Path(folder, "rustdb-geos"), pathlib.Path(folder, "starts")
+        program.write_text("#!/bin/sh\necho >> starts\n", encoding="utf-8")
+        program.chmod(0o755)
+        c, began = restart(RUSTDB_SPATIAL_PLUGIN=plugin), time.monotonic()
+        expect(c, "select count(ST_Buffer(ST_Point(i, 0), 1, 300)) from generate_series(1, 100) i", "100")
+        assert 0 < starts.stat().st_size <= 2 * (1 + time.monotonic() - began)  # two attempts a second
+
+
 def loses_no_memory(what: str, calls: list[tuple[Connection, str, str]]) -> None:
     """Repeats the calls in turn, each of which is a connection, a query and its SQLSTATE."""
     def repeat(n: int) -> None:
@@ -233,7 +257,9 @@ def failed_calls_of_proj_lose_no_memory() -> None:
 # A pool that fills meanwhile would look like a leak.
 with Server(PROGRAM, "--set", "buffer_pool_size=4MB", "--set", "metrics_history_interval=0") as SERVER:
     SERVER.connect().query(SETUP)
-    tap.run(a_worker_gives_the_same_answers, only_large_work_needs_a_worker, a_cancel_ends_the_worker,
-            a_crash_fails_one_statement, workers_keep_nothing_of_the_server, without_the_program_the_server_computes,
+    tap.run(a_worker_gives_the_same_answers, only_large_work_needs_a_worker,
+            alternating_polygons_start_no_more_workers, a_cancel_ends_the_worker, a_crash_fails_one_statement,
+            workers_keep_nothing_of_the_server, without_the_program_the_server_computes,
+            a_broken_program_is_not_started_for_each_call,
             failed_calls_of_geos_lose_no_memory, cancelled_calls_of_geos_lose_no_memory,
             failed_calls_of_proj_lose_no_memory)

@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <climits>
 #include <csignal>
 #include <cstdio>
@@ -32,6 +34,7 @@ namespace
 
 constexpr size_t IDLE_MAX = 16, SPAWN_STACK_BYTES = 256 * 1024;
 constexpr int START_ATTEMPTS = 2;
+constexpr auto PAUSE_AFTER_FAILED_START = std::chrono::seconds(1);
 constexpr char PROGRAM[] = "./rustdb-geos";
 
 char folder[PATH_MAX];
@@ -213,6 +216,23 @@ try {
     return nullptr;
 }
 
+/* Returns none if the program cannot be run. It is then not tried for a while, since that costs more than most calls. */
+workers::Lease new_worker(GeosMeter &meter)
+{
+    using Clock = std::chrono::steady_clock;
+    static std::atomic<Clock::time_point> next_attempt;
+    if (Clock::now() < next_attempt.load()) {
+        return nullptr;
+    }
+    for (int i = 0; i < START_ATTEMPTS; i++) {
+        if (workers::Lease worker = try_new_worker(meter)) {
+            return worker;
+        }
+    }
+    next_attempt = Clock::now() + PAUSE_AFTER_FAILED_START;
+    return nullptr;
+}
+
 /* ---- idle workers ---- */
 
 workers::Lease take_idle(const void *prepared)
@@ -241,6 +261,30 @@ workers::Lease take_living(const void *prepared)
     while (worker && has_ended(*worker)) {
         worker = take_idle(prepared);
     }
+    return worker;
+}
+
+/* Returns the worker that has been idle longest, if the pool could not keep one more. */
+workers::Lease take_oldest_of_full_pool()
+{
+    const std::lock_guard lock(pool->mutex);
+    if (pool->sockets.size() < IDLE_MAX || pool->idle.empty()) {
+        return nullptr;
+    }
+    Worker *worker = pool->idle.front();
+    pool->idle.erase(pool->idle.begin());
+    return workers::Lease(worker);
+}
+
+/* Takes a worker away from another prepared geometry. Otherwise rows that alternate between many would each fork one. */
+workers::Lease take_over()
+{
+    workers::Lease worker = take_oldest_of_full_pool();
+    if (!worker || has_ended(*worker)) {
+        return nullptr;
+    }
+    worker->channel.put(Request{Operation::FORGET, 0}); /* It is sent with the next request. */
+    worker->prepared = nullptr;
     return worker;
 }
 
@@ -294,8 +338,11 @@ workers::Lease workers::borrow(GEOSContextHandle_t context, GeosMeter &meter, co
     if (!worker && prepared != nullptr) {
         worker = take_living(nullptr);
     }
-    for (int i = 0; !worker && i < START_ATTEMPTS; i++) {
-        worker = try_new_worker(meter);
+    if (!worker) {
+        worker = take_over();
+    }
+    if (!worker) {
+        worker = new_worker(meter);
     }
     if (worker) {
         worker->channel.context = context;

@@ -39,7 +39,7 @@ void start(const SpatialHost &host);
 
 /*
  * Lends the idle worker that has `prepared`, or else one that has no prepared geometry. `prepared` may be NULL. Returns
- * none if the worker's program cannot be run here. It throws NotStarted, and what a Channel throws.
+ * none if the worker's program could not be run within the last second. It throws NotStarted, and what a Channel throws.
  */
 Lease borrow(GEOSContextHandle_t context, GeosMeter &meter, const void *prepared);
 
