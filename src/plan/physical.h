@@ -573,6 +573,7 @@ typedef struct PlanSettings {
     bool defers_costly_calls; /* without calls_below_joins */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
     bool wants_first_rows; /* the plan is for a cursor, so cursor_tuple_fraction applies */
+    bool defers_large_columns; /* without large_columns_below_joins */
     Oid unindexed;     /* a table whose indexes lack entries at the moment; 0 = none */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;

@@ -221,7 +221,7 @@ STATUS rel_split_window_call(Planner *p, const Expr *call, ComputedColumns *io_f
 /* Does `cond` name a column whose Column.guard is `r`? It is then tested above `r`. */
 bool rel_guards(const Planner *p, const Rel *r, const Expr *cond);
 /* Does a select list at the top of `l` call a routine that costs far more than passing its result on? */
-bool rel_has_costly_column(const Logical *l);
+bool rel_has_costly_column(const Planner *p, const Logical *l);
 /* Is an expression without aliases too large to have its columns replaced once more? */
 bool rel_is_huge(const Expr *e);
 

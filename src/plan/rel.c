@@ -301,7 +301,7 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     const RelMode once = mode == REL_OUTPUT ? REL_ANY : mode;
     switch (l->kind) {
     case LOGICAL_LIMIT:
-        if ((p->is_below_join && !l->u.limit.barrier && rel_has_costly_column(l->left)) || feeds_lateral(p, l)) {
+        if ((p->is_below_join && !l->u.limit.barrier && rel_has_costly_column(p, l->left)) || feeds_lateral(p, l)) {
             return REL_COLUMNS;
         }
         return mode == REL_OUTPUT || (mode == REL_ANY && !keeps_outer_values(p, l) && !reads_what_is_set(p, l)) ? mode : REL_COLUMNS;
@@ -628,7 +628,7 @@ static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
  * functions are called for the rows that are given out only (make_sort_input_target). The same holds for costly calls that the parent
  * will not compute.
  */
-static bool sorts_first(const Logical *l, RelMode mode)
+static bool sorts_first(const Planner *p, const Logical *l, RelMode mode)
 {
     const Logical *project = l->left;
     unsigned facts = 0;
@@ -638,7 +638,7 @@ static bool sorts_first(const Logical *l, RelMode mode)
     for (uint32_t i = 0; i < project->u.project.n; i++) {
         facts |= project->u.project.v[i]->facts;
     }
-    bool saves_calls = mode == REL_COLUMNS && rel_has_costly_column(project);
+    bool saves_calls = mode == REL_COLUMNS && rel_has_costly_column(p, project);
     for (uint32_t i = 0; i < l->u.sort.n; i++) {
         const Expr *key = project_column(project, l->u.sort.keys[i].key);
         if (key == NULL || (key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK | EXPR_HAS_SET))) {
@@ -724,7 +724,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         has_join(s->query->root)) {
         TRY(row_as_select_list(p, &l));
     }
-    if (sorts_first(l, mode)) {
+    if (sorts_first(p, l, mode)) {
         TRY(sort_first(p, l, &l));
     }
     Rel *left = NULL;
@@ -733,7 +733,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     uint32_t first = p->next_place;
     TRY(plan_deeper(p));
     const bool was_below_join = p->is_below_join;
-    const bool repeats_rows = l->kind == LOGICAL_JOIN || l->kind == LOGICAL_SET_PROJECT;
+    const bool repeats_rows = l->kind == LOGICAL_JOIN || (l->kind == LOGICAL_SET_PROJECT && !p->settings->defers_large_columns);
     p->is_below_join = repeats_rows ? !p->settings->defers_costly_calls : was_below_join && l->kind != LOGICAL_AGGREGATE;
     if (l->left != NULL) {
         const Logical *joins = p->joins;

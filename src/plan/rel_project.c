@@ -252,12 +252,13 @@ static bool may_be_large(const Expr *e)
     return expr_walk(e, find_structure, &found, NULL) == ST_OK && found && !build_may_refuse_values(e);
 }
 
-bool rel_has_costly_column(const Logical *l)
+bool rel_has_costly_column(const Planner *p, const Logical *l)
 {
     bool has = false;
     for (; !has && (l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SORT || l->kind == LOGICAL_FILTER); l = l->left) {
         for (uint32_t i = 0; l->kind == LOGICAL_PROJECT && i < l->u.project.n && !has; i++) {
-            has = build_is_costly(l->u.project.v[i]) || may_be_large(l->u.project.v[i]);
+            const Expr *e = l->u.project.v[i];
+            has = build_is_costly(e) || (!p->settings->defers_large_columns && may_be_large(e));
         }
     }
     return has;
@@ -286,7 +287,7 @@ Status rel_defer_project(Planner *p, const Logical *project, const Rel *input, R
             return mode == REL_NULLABLE ? defer_strict(p, project, input, out_kept) : ST_OK;
         }
     }
-    if (is_grouped && p->is_below_join && mode >= REL_ANY && source->l != NULL) {
+    if (is_grouped && p->is_below_join && mode >= REL_ANY && source->l != NULL && !p->settings->defers_large_columns) {
         TRY(keep_conversions(p, project, source->l, out_kept));
         if (*out_kept != NULL) {
             return ST_OK;

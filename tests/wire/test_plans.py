@@ -367,6 +367,14 @@ def a_join_does_not_repeat_costly_calls() -> None:
         assert rows_of(f"{before}; {plain}; {unmatched}; select nextval('calls')") == [[next_call]], level
 
 
+def large_columns_of_rows_that_a_join_removes_do_not_fail_at_an_earlier_level() -> None:
+    before = "create table digits (id, hex) as values (1, '11'), (2, '22'), (-1, 'xx')"
+    for rows in ("id, decode(string_agg(hex, ''), 'hex') as b from digits group by id",
+                 "id, decode(hex, 'hex') as b from digits limit 5"):
+        sql = f"select b from (select {rows}) s join (values (1), (2)) v (id) using (id) order by 1"
+        assert rows_of(f"{before}; set local compatibility_level = '0.5'; {sql}") == [[b"\\x11"], [b"\\x22"]], rows
+
+
 def a_cursor_is_planned_for_its_first_rows() -> None:
     def rows_scanned(sql: str) -> int:
         count = "select sum(seq_tup_read + idx_tup_fetch) from pg_stat_xact_user_tables"
@@ -410,6 +418,7 @@ with server.Server(sys.argv[1]) as s:
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
             an_offset_counts_in_the_cost_of_its_limit, a_value_passes_between_integers_of_any_width,
             a_join_does_not_repeat_costly_calls, a_cursor_is_planned_for_its_first_rows,
+            large_columns_of_rows_that_a_join_removes_do_not_fail_at_an_earlier_level,
             a_cursor_that_is_read_to_its_end_changes_to_a_hash_join_in_order,
             a_list_is_estimated_by_the_common_values_in_it, bytes_and_computed_patterns_bound_indexes,
             alternatives_of_a_regular_expression_use_trigrams, a_common_key_under_a_limit_is_not_collected,

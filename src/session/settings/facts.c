@@ -102,6 +102,7 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->enable_memoize = setting_on(v, SETTING_enable_memoize);
     out->only_plain_nearest = !setting_has_behavior(v, BEHAVIOR_approximate_searches);
     out->defers_costly_calls = !setting_has_behavior(v, BEHAVIOR_calls_below_joins);
+    out->defers_large_columns = !setting_has_behavior(v, BEHAVIOR_large_columns_below_joins);
     out->force_generic_plan = setting_i64(v, SETTING_plan_cache_mode) == 1; /* the places of its words */
     out->force_custom_plan = setting_i64(v, SETTING_plan_cache_mode) == 2;
 }
