@@ -375,6 +375,16 @@ def large_columns_of_rows_that_a_join_removes_do_not_fail_at_an_earlier_level() 
         assert rows_of(f"{before}; set local compatibility_level = '0.5'; {sql}") == [[b"\\x11"], [b"\\x22"]], rows
 
 
+def any_stops_soon_after_the_deciding_element_of_a_subquerys_array() -> None:
+    before = """create sequence calls;
+        create function same(a int, b int) returns bool language plpgsql stable
+        as $$begin return a = b + 0 * nextval('calls'); end$$;
+        create operator === (function = same, leftarg = int, rightarg = int)"""
+    sql = "select count(*) from generate_series(1, 20) g where g === any (array(select generate_series(1, 1000)))"
+    assert rows_of(f"{before}; {sql}") == [[b"20"]]
+    assert int(rows_of(f"{before}; {sql}; select currval('calls')")[0][0]) <= 20 * 100
+
+
 def a_cursor_is_planned_for_its_first_rows() -> None:
     def rows_scanned(sql: str) -> int:
         count = "select sum(seq_tup_read + idx_tup_fetch) from pg_stat_xact_user_tables"
@@ -418,6 +428,7 @@ with server.Server(sys.argv[1]) as s:
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
             an_offset_counts_in_the_cost_of_its_limit, a_value_passes_between_integers_of_any_width,
             a_join_does_not_repeat_costly_calls, a_cursor_is_planned_for_its_first_rows,
+            any_stops_soon_after_the_deciding_element_of_a_subquerys_array,
             large_columns_of_rows_that_a_join_removes_do_not_fail_at_an_earlier_level,
             a_cursor_that_is_read_to_its_end_changes_to_a_hash_join_in_order,
             a_list_is_estimated_by_the_common_values_in_it, bytes_and_computed_patterns_bound_indexes,

@@ -321,6 +321,11 @@ Status k_array_slice(FnCtx *fx, const Vector *const *args, const uint16_t *sel, 
 
 /* ---- op ANY / ALL ---- */
 
+enum {
+    ANY_ROUND_ELEMENTS = 64, /* After so many elements of a constant array, the decided rows are left out. */
+    ANY_FEW_ROWS = 8,        /* Fewer rows are each compared with a vector of the elements, if those are many. */
+};
+
 /* Three-valued OR (ANY) or AND (ALL) of one more result: 0 false, 1 true, 2 unknown. */
 static uint8_t fold3(uint8_t have, uint8_t next, bool all)
 {
@@ -423,7 +428,7 @@ static Status any_constant(FnCtx *fx, const FnCall *inner, const Vector *scalar,
             uint32_t row = sel_row(open, i);
             have[row] = fold3(have[row], vec_is_null(&result, row) ? 2 : *(uint8_t *)vec_at(&result, row), all);
         }
-        if (skips_decided) {
+        if (skips_decided || (k + 1) % ANY_ROUND_ELEMENTS == 0) {
             n_open = open_rows(have, all, open, n_open, open_room);
             open = open_room;
         }
@@ -461,7 +466,9 @@ KERNEL_FN(k_array_any)
     if (args[1]->kind == VEC_CONSTANT && args[0]->kind == VEC_FLAT) {
         ArrayView a;
         array_view(args[1]->data, &a);
-        return any_constant(fx, &inner, args[0], &a, all, sel, n, out);
+        if (n >= ANY_FEW_ROWS || a.n <= ANY_ROUND_ELEMENTS || takes_regex(&inner)) {
+            return any_constant(fx, &inner, args[0], &a, all, sel, n, out);
+        }
     }
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
