@@ -245,11 +245,11 @@ Status step_run_unrepeatable(ExprState *s, uint32_t id, StepRun *run, const uint
     ExprSlices *x = s->slices;
     const bool is_kept = s->program->steps[id].row_free; /* Its result outlives the slice anyway. */
     ASSERT(x->may_abandon);
+    if (!is_kept) {
+        TRY(note_rows(s, id, sel, x->is_abandoned ? 0 : n));
+    }
     if (x->is_abandoned) { /* A kernel has got on without the memory that was refused. */
         return ctx_nomem(s->cx, x->bytes_max);
-    }
-    if (!is_kept) {
-        TRY(note_rows(s, id, sel, n));
     }
     x->may_abandon = false;
     const Status st = !is_kept && out->phys == P_STR ? run_until_full(s, id, run, out) : run(s, id, sel, n, out);
