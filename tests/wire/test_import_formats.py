@@ -323,6 +323,7 @@ def geojson_features_become_rows():
             ["1", "SRID=3857;POINT(1 2)", None, None], [None, "SRID=3857;POINT(2 2)", None, None],
             [None, None, "x", '"}]']]
     assert len(loaded(collection(*map(feature, range(20000))), *geojson)) == 20000
+    assert rows("SELECT DISTINCT ST_SRID(geom) FROM t") == [["4326"]]
     for start in "", "\x1e":
         loaded("".join(f"{start}{json.dumps(feature(n))}\n" for n in (1, 2)).encode(), *geojson,
                "--type", "geom=geography(Point, 4326)")

@@ -154,13 +154,13 @@ static int32_t srid_of_name(Str name)
     return SRID_UNKNOWN;
 }
 
+/* PostGIS ignores a "crs" without "type". Release 0.5 reads its name, and `rustdb import` writes such a member. */
 static Status read_crs(RowCall *r, Str crs, Geom *io)
 {
-    enum { TYPE, PROPERTIES, N_MEMBERS };
-    Str members[N_MEMBERS], name;
-    TRY(loose_members(r, crs, (const char *[N_MEMBERS]){"type", "properties"}, N_MEMBERS, members));
-    TRY(loose_members(r, members[PROPERTIES], (const char *[]){"name"}, 1, &name));
-    if (members[TYPE].len > 0 && name.len > 0) {
+    Str properties, name;
+    TRY(loose_members(r, crs, (const char *[]){"properties"}, 1, &properties));
+    TRY(loose_members(r, properties, (const char *[]){"name"}, 1, &name));
+    if (name.len > 0) {
         TRY(loose_text(r, name, &name));
         io->srid = srid_of_name(name);
     }
