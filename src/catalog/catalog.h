@@ -281,6 +281,7 @@ typedef struct CatIndex {
     bool clustered;     /* CLUSTER sorts by it */
     bool has_payloads;  /* of a btree: its entries hold the INCLUDE columns (method/covering.h) */
     bool replica_identity; /* REPLICA IDENTITY USING INDEX names it */
+    bool is_temporal;      /* of a key WITHOUT OVERLAPS. It has `exclusion`, and is `unique` only in pg_index. */
     uint16_t n_keys;    /* key columns */
     uint16_t n_columns; /* with INCLUDE ones */
     CatKeyColumn *columns;
@@ -308,6 +309,7 @@ typedef struct CatConstraint {
     char *name;
     char type; /* p, u, c, f */
     bool deferrable, deferred, validated, no_inherit;
+    bool not_enforced, has_period; /* objects/constraint.h */
     bool is_local;     /* as of a column */
     int16_t inherited;
     Oid parent;                    /* of a key or foreign key: that of a partitioned table which it is a part of */
@@ -842,13 +844,14 @@ typedef struct CatConstraintNew {
     char type; /* p, u, c, f, x */
     const int16_t *keys;
     unsigned n_keys;
-    const Oid *operators; /* x */
+    const Oid *operators; /* x, and p, u and f with a period (objects/constraint.h) */
     Oid index;     /* of p, u, x; of f the referenced one */
     Oid ref_table; /* f */
     const int16_t *ref_keys;
     Str text; /* c */
     bool deferrable, deferred, not_valid;
     bool no_inherit; /* c */
+    bool not_enforced; /* c, f */
     /* Of f: as in CatConstraint. */
     char on_update, on_delete, match;
     const int16_t *reset_keys;

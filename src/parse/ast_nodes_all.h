@@ -35,6 +35,7 @@
 #define F_ENUM(E, f, theirs) FIELD_ENUM(E, f)
 #define F_MAP(E, f, theirs, fn) FIELD_ENUM(E, f)
 #define F_STORED(f) FIELD_BOOL(f)
+#define F_LATER(f) FIELD_BOOL(f)
 #define F_UNUSED(theirs)
 #define F_ADJUST(fn)
 #define F_CHECK(fn)
@@ -55,6 +56,7 @@
 #undef F_ENUM
 #undef F_MAP
 #undef F_STORED
+#undef F_LATER
 #undef F_UNUSED
 #undef F_ADJUST
 #undef F_CHECK

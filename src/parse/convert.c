@@ -220,7 +220,24 @@ static void restore_later_syntax(const Conv *cv, AstConstraint *d)
     }
 }
 
-static void set_not_null(const Conv *cv, AstAlterTableCmd *d)
+static void restore_only(const Conv *cv, AstVacuumRelation *d)
+{
+    const size_t at = (size_t)d->relation->node.location;
+    Scanner s = scan_begin(cv->text + at, cv->len - at);
+    d->relation->inherit = !is_word(&s, scan_next(&s), "only");
+}
+
+static void restore_large_objects(const Conv *cv, AstGrantStmt *d)
+{
+    const AstRoleSpec *first = AST_CAST(d->grantees.items[0], RoleSpec, ROLE_SPEC);
+    (void)cv;
+    if (first->kind == AST_ROLE_NAME && first->name.len == 0) {
+        d->object_kind = AST_OBJECT_LARGEOBJECT;
+        d->grantees = (AstList){d->grantees.items + 1, d->grantees.count - 1};
+    }
+}
+
+static void restore_command(const Conv *cv, AstAlterTableCmd *d)
 {
     const AstConstraint *c = d->kind == AST_ALTER_ADD_CONSTRAINT ? (const AstConstraint *)d->def : NULL;
     (void)cv;
@@ -331,6 +348,7 @@ enum {
         d->ours = (E)value; \
     }
 #define F_STORED(ours) d->ours = cv->stored;
+#define F_LATER(ours) d->ours = false;
 #define F_UNUSED(theirs) (void)TAKE(theirs);
 #define F_ADJUST(fn) fn(cv, d);
 #define F_CHECK(fn) TRY(fn(cv, s));
@@ -359,6 +377,7 @@ enum {
 #undef F_ENUM
 #undef F_MAP
 #undef F_STORED
+#undef F_LATER
 #undef F_UNUSED
 #undef F_ADJUST
 #undef F_CHECK
@@ -545,10 +564,6 @@ static Status conv_List(Conv *cv, const List *s, AstNode **out)
 static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
-    case T_CreateTableSpaceStmt: return "CREATE TABLESPACE";
-    case T_DropTableSpaceStmt: return "DROP TABLESPACE";
-    case T_AlterTableSpaceOptionsStmt: return "ALTER TABLESPACE";
-    case T_AlterTableMoveAllStmt: return "ALTER ... ALL IN TABLESPACE";
     case T_CreateFdwStmt: return "CREATE FOREIGN DATA WRAPPER";
     case T_AlterFdwStmt: return "ALTER FOREIGN DATA WRAPPER";
     case T_CreateForeignServerStmt: return "CREATE SERVER";

@@ -221,7 +221,7 @@ static void unsupported_statements_name_the_feature(void **state)
 {
     static const char *const cases[][2] = {
         {"drop user mapping for a server s", "DROP USER MAPPING"},
-        {"create tablespace x location 'y'", "CREATE TABLESPACE"},
+        {"create language x handler y", "CREATE LANGUAGE"},
         {"create foreign table t (a int) server s", "CREATE FOREIGN TABLE"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
