@@ -28,6 +28,7 @@ catalog_sources = files(
   'extension/members.c',
   'extension/versions.c',
   'objects/extension.c',
+  'objects/foreign.c',
   'facts.c',
   'index_key.c',
   'index_text.c',

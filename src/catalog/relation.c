@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/foreign.h"
 #include "catalog/objects/libraries.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
@@ -597,6 +598,9 @@ static STATUS load_parts(Load *l, uint16_t n_columns)
             st = load_indexes(l);
         }
         return st == ST_OK ? load_constraints(l) : st;
+    }
+    if (st == ST_OK && cat_is_foreign(rel)) {
+        return load_constraints(l);
     }
     if (st == ST_OK && rel->kind == 'i') {
         CatRow row;

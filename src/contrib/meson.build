@@ -3,5 +3,6 @@ contrib_sources = files(
   'table_xml.c',
   'text_rows.c',
   'ts_stat.c',
+  'validator.c',
 )
 contrib_sources += files(run_command(extension_sources, 'contrib', check: true).stdout().split())

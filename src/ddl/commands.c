@@ -2,6 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/catalog_write.h"
+#include "ddl/foreign/foreign.h"
 #include "ddl/role/handover.h"
 #include "ddl/locale/collation.h"
 #include "ddl/locale/database_locale.h"
@@ -27,6 +28,7 @@ static const char *alter_table_name(const AstNode *tree)
     case AST_OBJECT_VIEW: return "ALTER VIEW";
     case AST_OBJECT_TYPE: return "ALTER TYPE";
     case AST_OBJECT_MATVIEW: return "ALTER MATERIALIZED VIEW";
+    case AST_OBJECT_FOREIGN_TABLE: return "ALTER FOREIGN TABLE";
     default: return "ALTER TABLE";
     }
 }
@@ -99,6 +101,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_DICTIONARY_STMT, AlterDictionaryStmt, ddl_alter_dictionary, "ALTER TEXT SEARCH DICTIONARY", NULL, 0) \
     X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
+    X(ALTER_FDW_STMT, AlterFdwStmt, ddl_alter_wrapper, "ALTER FOREIGN DATA WRAPPER", NULL, 0) \
     X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
     X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
@@ -113,9 +116,11 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
     X(ALTER_SCHEMA_STMT, AlterSchemaStmt, object_alter_schema, "ALTER ... SET SCHEMA", NULL, 0) \
     X(ALTER_SEQ_STMT, AlterSeqStmt, ddl_alter_sequence, "ALTER SEQUENCE", NULL, 0) \
+    X(ALTER_SERVER_STMT, AlterServerStmt, ddl_alter_server, "ALTER SERVER", NULL, 0) \
     X(ALTER_STATS_STMT, AlterStatsStmt, ddl_alter_statistics, "ALTER STATISTICS", NULL, 0) \
     X(ALTER_SUBSCRIPTION_STMT, AlterSubscriptionStmt, ddl_alter_subscription, "ALTER SUBSCRIPTION", NULL, 0) \
     X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
+    X(ALTER_USER_MAPPING_STMT, AlterUserMappingStmt, ddl_alter_user_mapping, "ALTER USER MAPPING", NULL, 0) \
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
     X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
     X(COMPOSITE_TYPE_STMT, CompositeTypeStmt, ddl_create_composite, "CREATE TYPE", NULL, 0) \
@@ -125,6 +130,8 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
     X(CREATE_EVENT_TRIGGER_STMT, CreateEventTriggerStmt, ddl_create_event_trigger, "CREATE EVENT TRIGGER", NULL, 0) \
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
+    X(CREATE_FDW_STMT, CreateFdwStmt, ddl_create_wrapper, "CREATE FOREIGN DATA WRAPPER", NULL, 0) \
+    X(CREATE_FOREIGN_TABLE_STMT, CreateForeignTableStmt, ddl_create_foreign_table, "CREATE FOREIGN TABLE", NULL, 0) \
     X(CREATE_OPCLASS_STMT, CreateOpClassStmt, ddl_create_opclass, "CREATE OPERATOR CLASS", NULL, 0) \
     X(CREATE_OPFAMILY_STMT, CreateOpFamilyStmt, ddl_create_family, "CREATE OPERATOR FAMILY", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
@@ -134,16 +141,19 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
     X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
+    X(CREATE_SERVER_STMT, CreateServerStmt, ddl_create_server, "CREATE SERVER", NULL, 0) \
     X(CREATE_STATS_STMT, CreateStatsStmt, ddl_create_statistics, "CREATE STATISTICS", NULL, 0) \
     X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
     X(CREATE_SUBSCRIPTION_STMT, CreateSubscriptionStmt, ddl_create_subscription, "CREATE SUBSCRIPTION", NULL, 0) \
     X(CREATE_TRIGGER_STMT, CreateTriggerStmt, ddl_create_trigger, "CREATE TRIGGER", NULL, 0) \
+    X(CREATE_USER_MAPPING_STMT, CreateUserMappingStmt, ddl_create_user_mapping, "CREATE USER MAPPING", NULL, 0) \
     X(DEFINE_STMT, DefineStmt, define, "CREATE", define_name, 0) \
     X(DROP_DATABASE_STMT, DropDatabaseStmt, database_drop, "DROP DATABASE", NULL, 0) \
     X(DROP_OWNED_STMT, DropOwnedStmt, ddl_drop_owned, "DROP OWNED", NULL, 0) \
     X(DROP_ROLE_STMT, DropRoleStmt, role_drop_all, "DROP ROLE", NULL, 0) \
     X(DROP_STMT, DropStmt, object_drop, "DROP", NULL, 0) \
     X(DROP_SUBSCRIPTION_STMT, DropSubscriptionStmt, ddl_drop_subscription, "DROP SUBSCRIPTION", NULL, 0) \
+    X(DROP_USER_MAPPING_STMT, DropUserMappingStmt, ddl_drop_user_mapping, "DROP USER MAPPING", NULL, 0) \
     X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
     X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
     X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \

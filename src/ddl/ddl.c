@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/objects/foreign.h"
 #include "catalog/objects/role_lock.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/rights/authorship.h"
@@ -226,6 +227,7 @@ const char *ddl_kind_name(char kind)
            : kind == 'm' ? "materialized view"
            : kind == 'i' ? "index"
            : kind == 'S' ? "sequence"
+           : kind == 'f' ? "foreign table"
                          : "table";
 }
 
@@ -243,6 +245,11 @@ STATUS ddl_own_table(Ddl *d, const CatRelation *rel)
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table", rel->name);
     }
     return ddl_own_relation(d, rel);
+}
+
+STATUS ddl_own_table_or_foreign(Ddl *d, const CatRelation *rel)
+{
+    return cat_is_foreign(rel) ? ddl_own_relation(d, rel) : ddl_own_table(d, rel);
 }
 
 STATUS ddl_not_in_use(Ddl *d, const CatRelation *rel, const char *command)

@@ -50,6 +50,7 @@ static const struct Droppable {
                   {AST_OBJECT_VIEW, 'v', "view", "a view", "DROP VIEW"},
                   {AST_OBJECT_MATVIEW, 'm', "materialized view", "a materialized view", "DROP MATERIALIZED VIEW"},
                   {AST_OBJECT_SEQUENCE, 'S', "sequence", "a sequence", "DROP SEQUENCE"},
+                  {AST_OBJECT_FOREIGN_TABLE, 'f', "foreign table", "a foreign table", "DROP FOREIGN TABLE"},
                   {AST_OBJECT_TYPE, 'c', "type", "a type", "DROP TYPE"}};
 
 static const struct Droppable *droppable(AstObjectKind object)
@@ -101,7 +102,7 @@ static Status find_relation(Ddl *d, const AstDropStmt *q, const ObjectName *n, c
         return missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->schema);
     }
     if (oid == 0) {
-        return missing(d, q->missing_ok, ST_UNDEFINED_TABLE, k->name, n->name);
+        return missing(d, q->missing_ok, k->kind == 'f' ? ST_UNDEFINED_OBJECT : ST_UNDEFINED_TABLE, k->name, n->name);
     }
     TRY(ddl_again(d, oid, out_rel));
     if ((*out_rel)->kind != k->kind) {
@@ -230,16 +231,6 @@ static Status drop_schema(Ddl *d, const AstDropStmt *q, const ObjectName *n, Cat
     return ST_OK;
 }
 
-/* There are none, so the name is that of something else or of nothing. */
-static Status drop_foreign_table(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out)
-{
-    bool no_schema = false;
-    TRY(ddl_lookup(d, n->schema, n->name, &out->oid, &no_schema));
-    return out->oid != 0 ? ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a foreign table", n->name.p)
-           : no_schema   ? missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->schema)
-                         : missing(d, q->missing_ok, ST_UNDEFINED_OBJECT, "foreign table", n->name);
-}
-
 /* ---- types ---- */
 
 static Status drop_types(Ddl *d, const AstDropStmt *q)
@@ -266,13 +257,11 @@ STATUS ddl_drop(Ddl *d, const AstDropStmt *q)
     case AST_OBJECT_VIEW:
     case AST_OBJECT_MATVIEW:
     case AST_OBJECT_SEQUENCE:
+    case AST_OBJECT_FOREIGN_TABLE:
         ddl_tag(d->tag, droppable(q->kind)->command);
         return find_all_and_drop(d, q, drop_relation);
     case AST_OBJECT_INDEX: ddl_tag(d->tag, "DROP INDEX"); return drop_indexes(d, q);
     case AST_OBJECT_SCHEMA: ddl_tag(d->tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
-    case AST_OBJECT_FOREIGN_TABLE:
-        ddl_tag(d->tag, "DROP FOREIGN TABLE");
-        return find_all_and_drop(d, q, drop_foreign_table);
     case AST_OBJECT_TYPE: ddl_tag(d->tag, "DROP TYPE"); return drop_types(d, q);
     case AST_OBJECT_DOMAIN: ddl_tag(d->tag, "DROP DOMAIN"); return drop_types(d, q);
     default:

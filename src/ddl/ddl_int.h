@@ -81,6 +81,8 @@ STATUS ddl_own_relation(Ddl *d, const CatRelation *rel);
 const char *ddl_kind_name(char kind); /* "view", of a relation's kind */
 /* ... and 42809 for what is no table. */
 STATUS ddl_own_table(Ddl *d, const CatRelation *rel);
+/* Does the same, but accepts a foreign table too. */
+STATUS ddl_own_table_or_foreign(Ddl *d, const CatRelation *rel);
 /* 55006 when an open cursor of this session reads it; `command` for the message. */
 STATUS ddl_not_in_use(Ddl *d, const CatRelation *rel, const char *command);
 /* ddl_open of a table that is to be changed. */

@@ -197,18 +197,20 @@ static Status relation_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
                 : q->kind == AST_OBJECT_SEQUENCE ? 'S'
                 : q->kind == AST_OBJECT_VIEW     ? 'v'
                 : q->kind == AST_OBJECT_MATVIEW  ? 'm'
+                : q->kind == AST_OBJECT_FOREIGN_TABLE ? 'f'
                                                  : 'r';
     if (part && names->count < 2) {
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "column name must be qualified");
     }
     TRY(open_named(d, names, names->count - part, &rel));
     bool has_columns = q->kind == AST_OBJECT_COLUMN && (rel->kind == 'v' || rel->kind == 'm' || rel->kind == 'c');
-    if (rel->kind != kind && !has_columns) {
+    if (rel->kind != kind && !has_columns && !(part && rel->kind == 'f')) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not %s", rel->name,
                         kind == 'i'   ? "an index"
                         : kind == 'S' ? "a sequence"
                         : kind == 'v' ? "a view"
                         : kind == 'm' ? "a materialized view"
+                        : kind == 'f' ? "a foreign table"
                                       : "a table");
     }
     owned = rel;
@@ -300,7 +302,7 @@ static Status find_commented(Ddl *d, const AstCommentStmt *q, Commented *out)
     }
     bool relation = q->kind == AST_OBJECT_TABLE || q->kind == AST_OBJECT_INDEX || q->kind == AST_OBJECT_COLUMN ||
                     q->kind == AST_OBJECT_SEQUENCE || q->kind == AST_OBJECT_TABCONSTRAINT ||
-                    q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW;
+                    q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW || q->kind == AST_OBJECT_FOREIGN_TABLE;
     bool type = q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_DOMAIN;
     return relation ? relation_comment(d, q, out) : type ? type_comment(d, q, out) : object_comment(d, q, out);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "catalog/extension/members.h"
+#include "catalog/objects/foreign.h"
 #include "ddl/ddl_int.h"
 #include "ddl/wrong_kind.h"
 
@@ -214,7 +215,7 @@ static Status find_owner(Ddl *d, const CatRelation *sequence, const AstNames *na
     AstRangeVar rv = {.name = names->items[names->count - 2],
                       .schema = names->count > 2 ? names->items[names->count - 3] : (Str){0}};
     TRY(ddl_open(d, &rv, LOCK_ACCESS_SHARE, &table));
-    if (table->kind != 'r') {
+    if (!cat_is_table_or_foreign(table)) {
         return ddl_refuse_kind(d, table, "sequence cannot be owned by relation");
     }
     if (table->owner != sequence->owner) {

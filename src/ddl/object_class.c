@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "ddl/foreign/foreign.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
 #include "ddl/routine/routine_ddl.h"
@@ -17,6 +18,7 @@
 #include "ddl/trigger/table_part.h"
 #include "ddl/routine/named.h"
 
+/* clang-format off */
 const ObjectClass *const object_classes[] = {
     &SUBSCRIPTION_CLASS,
     &PUBLICATION_CLASS,
@@ -46,8 +48,10 @@ const ObjectClass *const object_classes[] = {
     &CONVERSION_CLASS,
     &WRAPPER_CLASS,
     &FOREIGN_SERVER_CLASS,
+    &USER_MAPPING_CLASS,
     NULL,
 };
+/* clang-format on */
 
 /* ---- classes ---- */
 

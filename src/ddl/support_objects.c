@@ -66,7 +66,7 @@ Status support_find(Ddl *d, AstObjectKind kind, Str method, const AstNames *name
 }
 
 /* The name of an operator class or family begins with its access method. */
-static Status lookup(Ddl *d, AstObjectKind kind, const AstNode *node, bool missing_ok, Oid *out_oid)
+Status support_lookup(Ddl *d, AstObjectKind kind, const AstNode *node, bool missing_ok, Oid *out_oid)
 {
     Str word = node->tag == AST_STRING ? ((const AstString *)node)->text : (Str){0};
     const AstNames name = word.p != NULL ? (AstNames){&word, 1} : AST_CAST(node, Name, NAME)->names;
@@ -134,7 +134,8 @@ static Status drop_family_operators(Ddl *d, const HeapValue *family)
 
 #define ROWS_OF(id, catalog) .class_id = (id), .table = CAT_##catalog, .by_oid = catalog##_oid_index
 #define NAMED(id, catalog, prefix, kind)                                                                               \
-    ROWS_OF(id, catalog), .kinds = {AST_OBJECT_##kind}, .n_kinds = 1, .name = catalog##_##prefix##name, .lookup = lookup
+    ROWS_OF(id, catalog), .kinds = {AST_OBJECT_##kind}, .n_kinds = 1, .name = catalog##_##prefix##name,                \
+                          .lookup = support_lookup
 
 const ObjectClass OPCLASS_CLASS = {NAMED(2616, pg_opclass, opc, OPCLASS), .schema = pg_opclass_opcnamespace,
                                    .owner = pg_opclass_opcowner, .check_name = check_class_name};
@@ -151,6 +152,3 @@ const ObjectClass SEARCH_TEMPLATE_CLASS = {NAMED(3764, pg_ts_template, tmpl, TST
                                            .check_name = check_template_name};
 const ObjectClass CONVERSION_CLASS = {NAMED(2607, pg_conversion, con, CONVERSION), .schema = pg_conversion_connamespace,
                                       .must_own = must_be_superuser};
-const ObjectClass WRAPPER_CLASS = {NAMED(2328, pg_foreign_data_wrapper, fdw, FDW), .must_own = must_be_superuser};
-const ObjectClass FOREIGN_SERVER_CLASS = {NAMED(1417, pg_foreign_server, srv, FOREIGN_SERVER),
-                                          .must_own = must_be_superuser};

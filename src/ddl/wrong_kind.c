@@ -11,6 +11,7 @@ static const char *kind_in_plural(char kind)
     case 'i': return "indexes";
     case 'S': return "sequences";
     case 'c': return "composite types";
+    case 'f': return "foreign tables";
     default: return "tables";
     }
 }
@@ -51,6 +52,27 @@ static const char *action_name(AstAlterKind kind)
     case AST_ALTER_DISABLE_ROW_SECURITY: return "DISABLE ROW SECURITY";
     case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
     case AST_ALTER_SET_ACCESS_METHOD: return "SET ACCESS METHOD";
+    case AST_ALTER_GENERIC_OPTIONS: return "OPTIONS";
+    case AST_ALTER_ALTER_COLUMN_GENERIC_OPTIONS: return "ALTER COLUMN ... OPTIONS";
+    case AST_ALTER_SET_COMPRESSION: return "ALTER COLUMN ... SET COMPRESSION";
+    case AST_ALTER_ALTER_CONSTRAINT: return "ALTER CONSTRAINT";
+    case AST_ALTER_CLUSTER_ON: return "CLUSTER ON";
+    case AST_ALTER_DROP_CLUSTER: return "SET WITHOUT CLUSTER";
+    case AST_ALTER_SET_LOGGED: return "SET LOGGED";
+    case AST_ALTER_SET_UNLOGGED: return "SET UNLOGGED";
+    case AST_ALTER_SET_REL_OPTIONS: return "SET";
+    case AST_ALTER_RESET_REL_OPTIONS: return "RESET";
+    case AST_ALTER_ENABLE_RULE: return "ENABLE RULE";
+    case AST_ALTER_ENABLE_ALWAYS_RULE: return "ENABLE ALWAYS RULE";
+    case AST_ALTER_ENABLE_REPLICA_RULE: return "ENABLE REPLICA RULE";
+    case AST_ALTER_DISABLE_RULE: return "DISABLE RULE";
+    case AST_ALTER_ADD_OF: return "OF";
+    case AST_ALTER_DROP_OF: return "NOT OF";
+    case AST_ALTER_REPLICA_IDENTITY: return "REPLICA IDENTITY";
+    case AST_ALTER_FORCE_ROW_SECURITY: return "FORCE ROW SECURITY";
+    case AST_ALTER_NO_FORCE_ROW_SECURITY: return "NO FORCE ROW SECURITY";
+    case AST_ALTER_ATTACH_PARTITION: return "ATTACH PARTITION";
+    case AST_ALTER_DETACH_PARTITION: return "DETACH PARTITION";
     default: return NULL;
     }
 }

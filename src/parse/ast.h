@@ -309,6 +309,7 @@ enum {
     AST_LIKE_STORAGE = 1 << 8,
     AST_LIKE_ALL = 0x7fffffff
 };
+typedef enum AstImportKind { AST_IMPORT_ALL, AST_IMPORT_LIMIT_TO, AST_IMPORT_EXCEPT } AstImportKind;
 typedef enum AstPublicationAction { AST_PUBLICATION_ADD, AST_PUBLICATION_DROP, AST_PUBLICATION_SET } AstPublicationAction;
 typedef enum AstSubscriptionAction {
     AST_SUBSCRIPTION_OPTIONS,

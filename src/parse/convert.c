@@ -534,6 +534,19 @@ static Status conv_A_Star(Conv *cv, const A_Star *s, AstNode **out)
     return ST_OK;
 }
 
+static Status conv_CreateForeignTableStmt(Conv *cv, const CreateForeignTableStmt *s, AstNode **out)
+{
+    void *fresh;
+    AstNode *table;
+    TRY(new_node(cv, sizeof(AstCreateForeignTableStmt), AST_CREATE_FOREIGN_TABLE_STMT, -1, &fresh));
+    AstCreateForeignTableStmt *d = fresh;
+    TRY(conv_CreateStmt(cv, &s->base, &table));
+    d->table = AST_CAST(table, CreateStmt, CREATE_STMT);
+    *out = &d->node;
+    TRY(conv_str(cv, s->servername, &d->server));
+    return conv_list(cv, s->options, &d->options);
+}
+
 static bool all_strings(const List *list)
 {
     for (int i = 0; i < list_length(list); i++) {
@@ -564,15 +577,6 @@ static Status conv_List(Conv *cv, const List *s, AstNode **out)
 static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
-    case T_CreateFdwStmt: return "CREATE FOREIGN DATA WRAPPER";
-    case T_AlterFdwStmt: return "ALTER FOREIGN DATA WRAPPER";
-    case T_CreateForeignServerStmt: return "CREATE SERVER";
-    case T_AlterForeignServerStmt: return "ALTER SERVER";
-    case T_CreateForeignTableStmt: return "CREATE FOREIGN TABLE";
-    case T_CreateUserMappingStmt: return "CREATE USER MAPPING";
-    case T_AlterUserMappingStmt: return "ALTER USER MAPPING";
-    case T_DropUserMappingStmt: return "DROP USER MAPPING";
-    case T_ImportForeignSchemaStmt: return "IMPORT FOREIGN SCHEMA";
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
     case T_CreatePLangStmt: return "CREATE LANGUAGE";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
@@ -618,6 +622,7 @@ static Status conv_node(Conv *cv, const Node *node, AstNode **out)
     case T_TypeCast: return conv_TypeCast(cv, (const TypeCast *)node, out);
     case T_String: return conv_String(cv, (const String *)node, out);
     case T_A_Star: return conv_A_Star(cv, (const A_Star *)node, out);
+    case T_CreateForeignTableStmt: return conv_CreateForeignTableStmt(cv, (const CreateForeignTableStmt *)node, out);
     case T_List: return conv_List(cv, (const List *)node, out);
     case T_Integer:
     case T_Float:

@@ -146,6 +146,7 @@ static Status describe_relation(SysRow *r, Oid oid, int32_t column)
                           : rel->kind == 'm' ? "materialized view "
                           : rel->kind == 'S' ? "sequence "
                           : rel->kind == 'c' ? "composite type "
+                          : rel->kind == 'f' ? "foreign table "
                                              : "table ");
     catalog_release(rel);
     return catalog_relation_text(r->cx, r->view, oid, &r->text, &found);
@@ -154,7 +155,6 @@ static Status describe_relation(SysRow *r, Oid oid, int32_t column)
 static Status describe_constraint(SysRow *r, Oid oid)
 {
     CatRow row;
-    bool found;
     TRY(sys_find(r, pg_constraint_oid_index, oid, &row));
     if (row.values == NULL) {
         return sys_null(r);
@@ -164,8 +164,8 @@ static Status describe_constraint(SysRow *r, Oid oid)
     if (cat_get_oid(&row.values[pg_constraint_conrelid]) == 0) { /* of a domain */
         return ST_OK;
     }
-    strbuf_puts(&r->text, " on table ");
-    return catalog_relation_text(r->cx, r->view, cat_get_oid(&row.values[pg_constraint_conrelid]), &r->text, &found);
+    strbuf_puts(&r->text, " on ");
+    return describe_relation(r, cat_get_oid(&row.values[pg_constraint_conrelid]), 0);
 }
 
 static Status describe_default(SysRow *r, Oid oid)
@@ -261,6 +261,21 @@ static Status describe_default_privileges(SysRow *r, Oid oid)
 
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub);
 
+static Status describe_user_mapping(SysRow *r, Oid oid)
+{
+    CatObject role = {.name = "public"};
+    CatRow row;
+    TRY(sys_find(r, pg_user_mapping_oid_index, oid, &row));
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    if (cat_get_oid(&row.values[pg_user_mapping_umuser]) != 0) {
+        TRY(catalog_object(r->cx, r->view, CAT_ROLE, cat_get_oid(&row.values[pg_user_mapping_umuser]), &role));
+    }
+    strbuf_printf(&r->text, "user mapping for %s on ", role.name);
+    return describe(r, cat_table_defs[CAT_pg_foreign_server].oid, cat_get_oid(&row.values[pg_user_mapping_umserver]), 0);
+}
+
 /* The rows of pg_publication_rel and pg_publication_namespace begin alike. */
 static Status describe_published(SysRow *r, CatIndexNo by_oid, CatTableNo member, Oid oid)
 {
@@ -291,6 +306,7 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
     case CAT_pg_constraint: return describe_constraint(r, oid);
     case CAT_pg_default_acl: return describe_default_privileges(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);
+    case CAT_pg_user_mapping: return describe_user_mapping(r, oid);
     case CAT_pg_rewrite:
         return describe_part(r, "rule", pg_rewrite_oid_index, pg_rewrite_rulename, pg_rewrite_ev_class, oid);
     case CAT_pg_trigger:

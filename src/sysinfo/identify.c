@@ -100,6 +100,7 @@ static const char *relation_type(char relkind, bool column)
     case 'v': return column ? "view column" : "view";
     case 'm': return column ? "materialized view column" : "materialized view";
     case 'c': return column ? "composite type column" : "composite type";
+    case 'f': return column ? "foreign table column" : "foreign table";
     default: return column ? "table column" : "table";
     }
 }
@@ -297,6 +298,33 @@ static Status identify_published(Naming *n, const char *type, CatIndexNo by_oid,
     return ST_OK;
 }
 
+static Status identify_user_mapping(Naming *n, Oid oid)
+{
+    const HeapValue *row = NULL, *server = NULL;
+    CatObject role = {.name = "public"};
+    n->out->type = "user mapping";
+    TRY(find(n, pg_user_mapping_oid_index, oid, &row));
+    if (row != NULL) {
+        TRY(find(n, pg_foreign_server_oid_index, cat_get_oid(&row[pg_user_mapping_umserver]), &server));
+    }
+    if (server == NULL) {
+        return ST_OK;
+    }
+    if (cat_get_oid(&row[pg_user_mapping_umuser]) != 0) {
+        TRY(catalog_object(n->cx, n->v, CAT_ROLE, cat_get_oid(&row[pg_user_mapping_umuser]), &role));
+    }
+    const Str name = cat_get_str(&server[pg_foreign_server_srvname]);
+    catalog_quote(str_from(role.name), &n->text);
+    strbuf_printf(&n->text, " on server %.*s", (int)name.len, name.p);
+    n->out->args = ARENA_ARRAY(n->cx->arena, const char *, 1);
+    if (n->out->args == NULL) {
+        return ctx_nomem(n->cx, sizeof(const char *));
+    }
+    TRY(keep(n, name, &n->out->args[0]));
+    n->out->n_args = 1;
+    return add_name(n, str_from(role.name));
+}
+
 /* Classes whose objects have a name alone, in a schema, or within a relation. */
 static const struct NamedClass {
     const char *type;
@@ -313,6 +341,9 @@ static const struct NamedClass {
     {"event trigger", CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, 0, 0},
     {"publication", CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, 0, 0},
     {"subscription", CAT_pg_subscription, pg_subscription_oid_index, pg_subscription_subname, 0, 0},
+    {"foreign-data wrapper", CAT_pg_foreign_data_wrapper, pg_foreign_data_wrapper_oid_index,
+     pg_foreign_data_wrapper_fdwname, 0, 0},
+    {"server", CAT_pg_foreign_server, pg_foreign_server_oid_index, pg_foreign_server_srvname, 0, 0},
     {"collation", CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, 0},
     {"operator class", CAT_pg_opclass, pg_opclass_oid_index, pg_opclass_opcname, pg_opclass_opcnamespace, 0},
     {"operator family", CAT_pg_opfamily, pg_opfamily_oid_index, pg_opfamily_opfname, pg_opfamily_opfnamespace, 0},
@@ -353,6 +384,7 @@ static Status identify(Naming *n, CatAddress object)
     case CAT_pg_cast: return identify_cast(n, object.oid);
     case CAT_pg_constraint: return identify_constraint(n, object.oid);
     case CAT_pg_attrdef: return identify_default(n, object.oid);
+    case CAT_pg_user_mapping: return identify_user_mapping(n, object.oid);
     case CAT_pg_publication_rel:
         return identify_published(n, "publication relation", pg_publication_rel_oid_index, CAT_pg_class, object.oid);
     case CAT_pg_publication_namespace:

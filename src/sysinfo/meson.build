@@ -14,6 +14,7 @@ sysinfo_sources = files(
   'directory.c',
   'encryption.c',
   'extensions.c',
+  'foreign.c',
   'function.c',
   'hba.c',
   'identify.c',

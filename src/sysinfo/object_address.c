@@ -240,6 +240,23 @@ static Status published(Search *s)
     return look_up(s, key, ARRAY_LEN(key));
 }
 
+/* The name is that of the role, and the argument that of the server. */
+static Status user_mapping(Search *s)
+{
+    HeapValue key[2] = {cat_oid(0)};
+    TRY(need(s, &s->names, 1, 1));
+    TRY(need(s, &s->args, 1, 1));
+    if (strcmp(last_name(s), "public") != 0) {
+        TRY(oid_named(s, pg_authid_rolname_index, "role", last_name(s), &key[0]));
+    }
+    TRY(oid_named(s, pg_foreign_server_name_index, "server", s->args.v[0], &key[1]));
+    TRY(look_up(s, key, ARRAY_LEN(key)));
+    return s->found.oid != 0
+               ? ST_OK
+               : err_set(s->r->cx->err, ST_UNDEFINED_OBJECT,
+                         "user mapping for user \"%s\" on server \"%s\" does not exist", last_name(s), s->args.v[0]);
+}
+
 static Status large_object(Search *s)
 {
     const ValueType oid = value_type_of(OID_OID);
@@ -257,6 +274,7 @@ static const Kind KINDS[] = {
     {"materialized view", CAT_pg_class, relation, .letters = "m"},
     {"foreign table", CAT_pg_class, relation, .letters = "f"},
     {"table column", CAT_pg_class, .find = column},
+    {"foreign table column", CAT_pg_class, .find = column},
     {"default value", CAT_pg_attrdef, default_value, .by_name = pg_attrdef_adrelid_adnum_index},
     {"table constraint", CAT_pg_constraint, part_of_relation, .by_name = pg_constraint_conrelid_contypid_conname_index},
     {"trigger", CAT_pg_trigger, part_of_relation, .by_name = pg_trigger_tgrelid_tgname_index},
@@ -289,6 +307,7 @@ static const Kind KINDS[] = {
     {"event trigger", CAT_pg_event_trigger, named, .by_name = pg_event_trigger_evtname_index},
     {"foreign-data wrapper", CAT_pg_foreign_data_wrapper, named, .by_name = pg_foreign_data_wrapper_name_index},
     {"server", CAT_pg_foreign_server, named, .by_name = pg_foreign_server_name_index},
+    {"user mapping", CAT_pg_user_mapping, user_mapping, .by_name = pg_user_mapping_user_server_index},
     {"publication", CAT_pg_publication, named, .by_name = pg_publication_pubname_index},
     {"publication relation", CAT_pg_publication_rel, published, pg_publication_rel_prrelid_prpubid_index,
      .reg_type = OID_REGCLASS},
@@ -319,14 +338,9 @@ static Status read_parts(SysRow *r, const StrView *array, Parts *out)
 
 static Status refuse_kind(SysRow *r, Str kind)
 {
-    static const char *const known[] = {"default acl",
-                                        "function of access method",
-                                        "operator of access method",
-                                        "subscription",
-                                        "parameter ACL",
-                                        "transform",
-                                        "user mapping",
-                                        "foreign table column"};
+    static const char *const known[] = {
+        "default acl", "function of access method", "operator of access method", "subscription", "parameter ACL",
+        "transform"};
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (str_eq(kind, str_from(known[i]))) {
             return err_set(r->cx->err, ST_FEATURE_NOT_SUPPORTED, "the address of a %s is not supported", known[i]);
@@ -375,6 +389,8 @@ SYS_FN(get_acl)
                    {CAT_pg_database, pg_database_oid_index, pg_database_datacl},
                    {CAT_pg_language, pg_language_oid_index, pg_language_lanacl},
                    {CAT_pg_tablespace, pg_tablespace_oid_index, pg_tablespace_spcacl},
+                   {CAT_pg_foreign_data_wrapper, pg_foreign_data_wrapper_oid_index, pg_foreign_data_wrapper_fdwacl},
+                   {CAT_pg_foreign_server, pg_foreign_server_oid_index, pg_foreign_server_srvacl},
                    {CAT_pg_parameter_acl, pg_parameter_acl_oid_index, pg_parameter_acl_paracl},
                    {CAT_pg_largeobject, pg_largeobject_metadata_oid_index, pg_largeobject_metadata_lomacl}};
     CatRow row = {0};

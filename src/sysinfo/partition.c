@@ -151,7 +151,7 @@ SYS_SQL_FN(get_partition_constraintdef)
     TRY(find_relation(r, sys_oid(r, 0), &rel));
     strbuf_init(&stored, r->cx->budget);
     const Status st =
-        rel != NULL && rel->kind == 'r' && rel->is_partition ? put_condition(r, rel, &stored) : sys_null(r);
+        rel != NULL && rel->kind != 'i' && rel->is_partition ? put_condition(r, rel, &stored) : sys_null(r);
     strbuf_done(&stored);
     catalog_release(rel);
     return st;

@@ -50,6 +50,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_roles_list,
         &sys_index_property_list,
         &sys_index_upkeep_list,
+        &sys_foreign_list,
         &sys_wait_events_list,
         &sys_collation_list,
         &sys_large_object_list,

@@ -194,7 +194,7 @@ static Status open_relation(Restore *x)
     TRY(require(x, RELATION));
     TRY(catalog_open_relation(r->cx, r->view, x->given[SCHEMA], x->given[RELATION], LOCK_ACCESS_SHARE, &rel));
     const Oid oid = rel->oid, owner = rel->owner, table = rel->index_of;
-    const bool has_rows = cat_is_table(rel) || rel->index_of != 0;
+    const bool has_rows = cat_is_table(rel) || rel->kind == 'f' || rel->index_of != 0;
     catalog_release(rel);
     if (!has_rows) {
         return err_set(r->cx->err, ST_WRONG_OBJECT_TYPE, "cannot modify statistics for relation \"%s\"",

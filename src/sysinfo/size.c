@@ -190,7 +190,7 @@ SYS_FN(filenode)
     TRY(sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
     Oid node = row.values != NULL ? cat_get_oid(&row.values[pg_class_relfilenode]) : 0;
     r->value.oid = node != 0 || row.values == NULL ? node : sys_oid(r, 0); /* mapped catalogs keep 0 there */
-    return row.values == NULL || row.values[pg_class_relkind].u8 == 'v' ? sys_null(r) : ST_OK;
+    return row.values == NULL || strchr("vf", row.values[pg_class_relkind].u8) != NULL ? sys_null(r) : ST_OK;
 }
 
 SYS_FN(filenode_relation)

@@ -25,6 +25,7 @@ extern const SysList sys_ddl_event_list;
 extern const SysList sys_audit_list;
 extern const SysList sys_current_ctid_list;
 extern const SysList sys_encryption_list;
+extern const SysList sys_foreign_list;
 extern const SysList sys_visible_list, sys_describe_list, sys_names_list, sys_definition_list, sys_function_list,
     sys_privilege_list, sys_session_list, sys_size_list, sys_statistics_list, sys_transaction_list, sys_rows_list,
     sys_random_list, sys_notify_list, sys_sequence_list, sys_advisory_list, sys_trigger_list, sys_upgrade_list;

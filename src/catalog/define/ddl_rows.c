@@ -32,7 +32,7 @@ STATUS class_add(Ctx *cx, CatView *v, Oid oid, Oid schema, Str name, Oid row_typ
     r[pg_class_reltype] = cat_oid(row_type);
     r[pg_class_relowner] = cat_oid(v->role);
     r[pg_class_relam] = cat_oid(method);
-    r[pg_class_relfilenode] = cat_oid(kind == 'v' || kind == 'c' ? 0 : oid);
+    r[pg_class_relfilenode] = cat_oid(kind == 'v' || kind == 'c' || kind == 'f' ? 0 : oid);
     r[pg_class_reltuples] = cat_float4(kind == 'S' ? 1 : -1);
     r[pg_class_relpages] = cat_int4(kind == 'S');
     r[pg_class_relpersistence] = cat_char(schema != 0 && schema == v->temp ? 't' : 'p');

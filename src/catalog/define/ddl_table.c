@@ -12,6 +12,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/index_text.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/foreign.h"
 #include "catalog/rights/loan.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
@@ -187,7 +188,7 @@ STATUS relation_create(Ctx *cx, CatView *v, Oid schema, Str name, char kind, con
         st = type_pair_create(cx, v, oid, schema, name, &type);
     }
     if (st == ST_OK) {
-        st = class_add(cx, v, oid, schema, name, type, kind == 'v' || kind == 'c' ? 0 : METHOD_HEAP, kind, n);
+        st = class_add(cx, v, oid, schema, name, type, kind == 'r' || kind == 'm' ? METHOD_HEAP : 0, kind, n);
     }
     if (st == ST_OK) {
         st = add_columns(cx, v, oid, kind, columns, n, shape);
@@ -304,6 +305,9 @@ static STATUS drop_parts(Ctx *cx, CatView *v, const CatRelation *rel)
     if (st == ST_OK) {
         st = drop_defaults(cx, v, rel);
     }
+    if (st == ST_OK && cat_is_foreign(rel)) {
+        st = delete_where(cx, v, pg_foreign_table_relid_index, &key, 1);
+    }
     return st == ST_OK ? type_drop(cx, v, rel->row_type) : st;
 }
 
@@ -382,7 +386,7 @@ STATUS catalog_add_column(Ctx *cx, CatView *v, Oid table, const CatColumnNew *co
     if (st == ST_OK) {
         st = add_column_rows(cx, v, table, attnum, column, &t);
     }
-    const bool has_rows = rel->kind != 'c'; /* a composite type has none */
+    const bool has_rows = cat_is_table(rel); /* a composite type and a foreign table have none */
     if (st == ST_OK && has_rows) {
         st = storage_find(cx, v, v->database, table, &s);
     }
@@ -534,6 +538,7 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
                            {pg_attribute_atttypid, cat_oid(0)},
                            {pg_attribute_attisdropped, cat_bool(true)},
                            {pg_attribute_attacl, {.state = HEAP_NULL}},
+                           {pg_attribute_attfdwoptions, {.state = HEAP_NULL}},
                            {pg_attribute_attnotnull, cat_bool(false)},
                            {pg_attribute_atthasdef, cat_bool(false)}};
     st = u64map_put(&v->dropped_columns, cat_column_key(table, attnum), 0) ? cat_changed_relation(cx, v, table)

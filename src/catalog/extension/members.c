@@ -25,6 +25,8 @@ static const MemberKind KINDS[] = {
     {CAT_pg_ts_config, pg_ts_config_oid_index, pg_ts_config_cfgnamespace, 0},
     {CAT_pg_ts_dict, pg_ts_dict_oid_index, pg_ts_dict_dictnamespace, 0},
     {CAT_pg_event_trigger, pg_event_trigger_oid_index, 0, 0},
+    {CAT_pg_foreign_data_wrapper, pg_foreign_data_wrapper_oid_index, 0, pg_foreign_data_wrapper_fdwacl},
+    {CAT_pg_foreign_server, pg_foreign_server_oid_index, 0, pg_foreign_server_srvacl},
 };
 
 static const MemberKind *kind_of(CatTableNo table)

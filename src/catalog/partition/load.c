@@ -6,6 +6,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/foreign.h"
 #include "catalog/partition/key_parts.h"
 #include "catalog/method/family.h"
 #include "catalog/objects/collation.h"
@@ -381,7 +382,7 @@ static Status classify_foreign_keys(Ctx *cx, CatRelation *rel)
 Status inheritance_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel, const HeapValue *class_row)
 {
     const bool partitioned = class_row[pg_class_relkind].u8 == 'p';
-    if (rel->kind != 'r' || rel->oid < OID_FIRST_NORMAL) {
+    if (!cat_is_table_or_foreign(rel) || rel->oid < OID_FIRST_NORMAL) {
         return ST_OK;
     }
     TRY(load_parents(cx, v, a, rel));

@@ -375,6 +375,7 @@ static Status may_use(Ctx *cx, CatView *v, const CatRelation *rel, AclMode want,
                      rel->kind == 'v'   ? "view"
                      : rel->kind == 'm' ? "materialized view"
                      : rel->kind == 'S' ? "sequence"
+                     : rel->kind == 'f' ? "foreign table"
                                         : "table",
                      rel->name);
     }

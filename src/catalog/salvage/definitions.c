@@ -249,6 +249,7 @@ static Status remove_relation(Ctx *cx, Mending *m, Oid oid)
                        kind == 'i'   ? "Index"
                        : kind == 'S' ? "Sequence"
                        : kind == 'v' ? "View"
+                       : kind == 'f' ? "Foreign table"
                                      : "Table",
                        (int)name.len, name.p, m->where);
         TRY(cat_changed_name(cx, &m->view, cat_get_oid(&row.values[pg_class_relnamespace]), name));

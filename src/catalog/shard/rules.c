@@ -148,6 +148,11 @@ static bool are_placed_alike(const CatRelation *a, const CatRelation *b)
 /* So each group has a whole tree of partitions for its own rows, and plans over it as a single server does. */
 Status placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRelation *partition)
 {
+    if (partition->kind == 'f' && parent->placement != NULL) {
+        return placement_refuse(cx, "Use a partitioned table that is not distributed.",
+                                "foreign table \"%s\" cannot be a partition of distributed table \"%s\"",
+                                partition->name, parent->name);
+    }
     return are_placed_alike(partition, parent)
                ? ST_OK
                : placement_refuse(cx, "Give both the same key and number of shards, with rustdb_distribute().",

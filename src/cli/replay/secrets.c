@@ -80,7 +80,7 @@ static bool builds_role_command(Str sql, unsigned depth)
 /* `first` is the statement's first word, and `last` holds the two tokens before this one. */
 static bool is_password(ScanToken t, Str first, const Str last[2])
 {
-    if (is_word_in(last[0], "password \"password\"")) {
+    if (is_word_in(last[0], "password \"password\" sslpassword")) {
         return is_string(t);
     }
     return is_word_in(first, "set alter") && is_string(t) && is_word_in(last[0], "= to") &&

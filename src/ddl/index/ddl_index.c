@@ -90,7 +90,10 @@ static Status check_table(Ddl *d, const CatRelation *rel)
         return ddl_own_relation(d, rel);
     }
     Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot create index on relation \"%s\"", rel->name);
-    err_detail(d->cx->err, "This operation is not supported for %s.", rel->kind == 'v' ? "views" : "indexes");
+    err_detail(d->cx->err, "This operation is not supported for %s.",
+               rel->kind == 'v'   ? "views"
+               : rel->kind == 'f' ? "foreign tables"
+                                  : "indexes");
     return st;
 }
 

@@ -156,7 +156,7 @@ static Status rebuild_partitions(const Reindex *r, const CatRelation *table, Oid
         for (uint16_t k = 0; k < child->n_indexes && index != 0; k++) {
             own = child->indexes[k].parent == index ? child->indexes[k].oid : own;
         }
-        if (index == 0 || own != 0) {
+        if (cat_is_table(child) && (index == 0 || own != 0)) { /* A foreign partition has no indexes. */
             TRY(child->partitioning != NULL ? rebuild_partitions(r, child, own)
                 : own != 0                  ? rebuild(r, child, &own, 1)
                                             : rebuild_all(r, child, false, &any));

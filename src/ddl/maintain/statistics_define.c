@@ -251,7 +251,7 @@ static Status open_table(Ddl *d, const AstList *relations, const CatRelation **o
     }
     TRY(ddl_open_owned(d, AST_CAST(relations->items[0], RangeVar, RANGE_VAR), LOCK_SHARE_UPDATE_EXCLUSIVE, out));
     const char kind = cat_plain_kind((*out)->kind);
-    if (kind != 'r' && kind != 'm') {
+    if (kind != 'r' && kind != 'm' && kind != 'f') {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot define statistics for relation \"%s\"", (*out)->name);
     }
     return ddl_own_relation(d, *out);

@@ -79,10 +79,12 @@ STATUS ddl_attach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
     TRY(check_partitioned(d, parent));
     TRY(cmd->bound != NULL ? ST_OK : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an index", parent->name));
     TRY(ddl_touch_default_partition(d, parent));
-    TRY(ddl_open_table(d, cmd->name, LOCK_ACCESS_EXCLUSIVE, &child));
+    TRY(ddl_open_owned(d, cmd->name, LOCK_ACCESS_EXCLUSIVE, &child));
+    TRY(ddl_own_table_or_foreign(d, child));
     TRY(ddl_subtree(d, child, LOCK_ACCESS_EXCLUSIVE, &tables));
     TRY(check_attachable(d, parent, &tables));
     TRY(placement_check_partition(d->cx, parent, child));
+    TRY(ddl_admit_foreign_partition(d, parent, child->oid, false));
     TRY(ddl_read_bound(d, parent, child->name, cmd->bound, &bound));
     TRY(ddl_adopt_definitions(d, parent, child));
     TRY(ddl_check_partition_rows(d, parent, &bound, &tables));

@@ -3,6 +3,7 @@
  *
  * Inherited columns become definitions as if they had been written, with their defaults parsed from the parent's text.
  */
+#include "catalog/objects/foreign.h"
 #include "catalog/shard/placement.h"
 #include "ddl/partition/hierarchy.h"
 #include "parse/parse.h"
@@ -13,7 +14,7 @@ static Status check_parent(Ddl *d, const AstCreateStmt *q, const CatRelation *pa
 {
     const bool is_partition = q->partition_bound != NULL;
     const char *name = parent->name;
-    if (parent->kind != 'r') {
+    if (!cat_is_table_or_foreign(parent)) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "inherited relation \"%s\" is not a table or foreign table", name);
     }
     TRY(ddl_own_relation(d, parent));
@@ -283,6 +284,7 @@ STATUS ddl_join_parents(Ddl *d, const AstCreateStmt *q, const DdlTables *parents
     if (q->partition_bound == NULL) {
         return ST_OK;
     }
+    TRY(ddl_admit_foreign_partition(d, parents->v[0], table, true));
     TRY(ddl_read_bound(d, parents->v[0], q->relation->name.p, q->partition_bound, &bound));
     TRY(ddl_check_default_rows(d, parents->v[0], &bound));
     return ddl_link_partition(d, parents->v[0], table, &bound);

@@ -6,6 +6,7 @@
  * - For each partition of the referenced table, the table that the key was declared on has a part which acts when a row
  *   of that partition changes (CatConstraint.for_referenced_partition).
  */
+#include "catalog/objects/foreign.h"
 #include "catalog/partition/key_parts.h"
 #include "ddl/partition/hierarchy.h"
 
@@ -151,6 +152,9 @@ static Status copy_to_partition(Ddl *d, const CatRelation *parent, const CatCons
     CatConstraint copy = *c;
     *out_made = 0;
     TRY(ddl_again(d, oid, &partition));
+    if (cat_is_foreign(partition)) {
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "foreign key constraints are not supported on foreign tables");
+    }
     map_columns(parent, c->keys, c->n_keys, partition, keys);
     map_columns(parent, c->reset_keys, c->n_reset_keys, partition, reset_keys);
     copy.keys = keys;

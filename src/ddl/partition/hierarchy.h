@@ -149,7 +149,12 @@ STATUS ddl_detach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
  * `recurse` they stay invalid.
  */
 STATUS ddl_pass_on_indexes(Ddl *d, const CatRelation *before, bool recurse);
-/* Attaches a matching index of the partition to each index of the parent, or makes one. */
+/*
+ * Fails with 42809 if the table that is to become a partition is foreign, and `parent` has a unique index. `is_new`:
+ * the statement has created the table.
+ */
+STATUS ddl_admit_foreign_partition(Ddl *d, const CatRelation *parent, Oid table, bool is_new);
+/* Attaches a matching index of the partition to each index of the parent, or makes one. A foreign table gets none. */
 STATUS ddl_inherit_indexes(Ddl *d, const CatRelation *parent, Oid partition);
 
 /* Detaches the partition's indexes, and their constraints, from those of its parent. */

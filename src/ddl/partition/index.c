@@ -3,11 +3,12 @@
  *
  * A partitioned index is an index of the parent's empty storage, with one index of each partition attached to it. It is
  * valid when all of those are there and valid. A unique one includes the partition key, so that rows with equal keys
- * meet in one partition.
+ * meet in one partition. Foreign partitions have no index, so a table with one cannot have a unique index.
  */
 #include "bind/range/hierarchy.h"
 #include "catalog/index_state.h"
 #include "catalog/index_text.h"
+#include "catalog/objects/foreign.h"
 #include "ddl/partition/hierarchy.h"
 
 /* ---- matching ---- */
@@ -82,11 +83,51 @@ static Status link_index(Ddl *d, const CatRelation *parent, const CatIndex *x, c
                        : ST_OK;
 }
 
+static bool enforces_constraint(const CatIndex *x)
+{
+    return x->unique || x->exclusion != NULL;
+}
+
+STATUS ddl_admit_foreign_partition(Ddl *d, const CatRelation *parent, Oid table, bool is_new)
+{
+    const CatRelation *child = NULL;
+    bool has_key = false;
+    TRY(ddl_again(d, table, &child));
+    for (uint16_t i = 0; i < parent->n_indexes; i++) {
+        has_key |= enforces_constraint(&parent->indexes[i]);
+    }
+    if (!has_key || !cat_is_foreign(child)) {
+        return ST_OK;
+    }
+    if (is_new) {
+        (void)ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot create foreign partition of partitioned table \"%s\"",
+                       parent->name);
+        err_detail(d->cx->err, "Table \"%s\" contains indexes that are unique.", parent->name);
+    } else {
+        (void)ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE,
+                       "cannot attach foreign table \"%s\" as partition of partitioned table \"%s\"", child->name,
+                       parent->name);
+        err_detail(d->cx->err, "Partitioned table \"%s\" contains unique indexes.", parent->name);
+    }
+    return ST_WRONG_OBJECT_TYPE;
+}
+
+static Status refuse_foreign_partitions(Ddl *d, const CatRelation *parent)
+{
+    const Status st =
+        ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot create unique index on partitioned table \"%s\"", parent->name);
+    err_detail(d->cx->err, "Table \"%s\" contains partitions that are foreign tables.", parent->name);
+    return st;
+}
+
 static Status inherit_index(Ddl *d, const CatRelation *parent, const CatIndex *x, Oid partition)
 {
     const CatRelation *child = NULL;
     const CatIndex *own = NULL;
     TRY(ddl_again(d, partition, &child));
+    if (cat_is_foreign(child)) {
+        return enforces_constraint(x) ? refuse_foreign_partitions(d, parent) : ST_OK;
+    }
     TRY(find_match(d, parent, x, child, &own));
     if (own == NULL) {
         TRY(ddl_copy_index(d, parent, x, partition));
@@ -188,17 +229,34 @@ STATUS ddl_pass_on_indexes(Ddl *d, const CatRelation *before, bool recurse)
 
 /* ---- ALTER INDEX ... ATTACH PARTITION ---- */
 
+/* A restore attaches the indexes one by one, so the partitions are not looked at unless the database has foreign tables. */
+static Status count_foreign_partitions(Ddl *d, const CatRelation *table, uint32_t *out_n)
+{
+    CatRowSet foreign;
+    TRY(cat_find(d->cx, d->v, pg_foreign_table_relid_index, NULL, 0, &foreign));
+    *out_n = 0;
+    for (uint32_t i = 0; i < foreign.n; i++) {
+        const Oid oid = cat_get_oid(&foreign.rows[i].values[pg_foreign_table_ftrelid]);
+        *out_n += partition_number(table->partitioning, oid) != PARTITION_NONE;
+    }
+    return ST_OK;
+}
+
 static Status is_complete(Ddl *d, const CatRelation *table, Oid index, bool *out)
 {
+    const bool skips_foreign = !enforces_constraint(catalog_index_of(table, index));
     Oid *attached = NULL;
-    uint32_t n = 0;
+    uint32_t n = 0, n_foreign = 0;
     TRY(catalog_children(d->cx, d->v, index, &attached, &n));
-    *out = n == table->n_children;
+    if (skips_foreign && n < table->n_children) {
+        TRY(count_foreign_partitions(d, table, &n_foreign));
+    }
+    *out = n + n_foreign == table->n_children;
     for (uint32_t i = 0; i < table->n_children && *out; i++) {
         const CatRelation *child = NULL;
         TRY(ddl_again(d, table->children[i], &child));
         const CatIndex *own = attached_to(child, index);
-        *out = own != NULL && own->valid;
+        *out = own != NULL ? own->valid : cat_is_foreign(child);
     }
     return ST_OK;
 }

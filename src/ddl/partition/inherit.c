@@ -134,7 +134,8 @@ STATUS ddl_add_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *name
     const CatRelation *parent = NULL;
     DdlTables below;
     TRY(check_may_change_parents(d, child));
-    TRY(ddl_open_table(d, name, LOCK_SHARE_UPDATE_EXCLUSIVE, &parent));
+    TRY(ddl_open_owned(d, name, LOCK_SHARE_UPDATE_EXCLUSIVE, &parent));
+    TRY(ddl_own_table_or_foreign(d, parent));
     if (parent->persistence == 't' && child->persistence != 't') {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot inherit from temporary relation \"%s\"", parent->name);
     }

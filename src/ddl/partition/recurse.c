@@ -62,7 +62,7 @@ static Status own_subtree(Ddl *d, const CatRelation *rel, LockMode mode, DdlTabl
         if (out->v[i]->persistence == 't' && out->v[i]->schema != d->v->temp) {
             return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter temporary tables of other sessions");
         }
-        TRY(ddl_own_table(d, out->v[i]));
+        TRY(ddl_own_table_or_foreign(d, out->v[i]));
         TRY(ddl_not_in_use(d, out->v[i], "ALTER TABLE"));
     }
     return ST_OK;

@@ -2,6 +2,7 @@
  * ddl/partition/tree.c: locking the tables below a table, and the counters of inherited definitions.
  */
 #include "bind/range/hierarchy.h"
+#include "catalog/objects/foreign.h"
 #include "ddl/partition/hierarchy.h"
 
 #include "catalog/shard/rules.h"
@@ -90,7 +91,7 @@ STATUS ddl_lock_parent(Ddl *d, Oid table)
 {
     const CatRelation *rel = NULL;
     TRY(ddl_again(d, table, &rel));
-    if (rel->kind != 'r' || !rel->is_partition) {
+    if (!cat_is_table_or_foreign(rel) || !rel->is_partition) {
         return ST_OK;
     }
     TRY(cat_is_distributed(rel) && !ddl_replays(d) ? placement_await_move(d->cx, d->v, table)

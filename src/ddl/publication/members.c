@@ -161,6 +161,7 @@ static const char *why_not_publishable(const CatRelation *rel)
     case 'v': return "This operation is not supported for views.";
     case 'm': return "This operation is not supported for materialized views.";
     case 'S': return "This operation is not supported for sequences.";
+    case 'f': return "This operation is not supported for foreign tables.";
     case 'r': break;
     default: return "This operation is supported only for tables.";
     }

@@ -203,7 +203,7 @@ static Status note_relation(void *arg, Ctx *cx, const CatRow *row)
     const InSchema *in = arg;
     char kind = cat_plain_kind((char)row->values[pg_class_relkind].u8);
     bool wanted =
-        in->g->q->object_kind == AST_OBJECT_SEQUENCE ? kind == 'S' : kind == 'r' || kind == 'v' || kind == 'm';
+        in->g->q->object_kind == AST_OBJECT_SEQUENCE ? kind == 'S' : strchr("rvmf", kind) != NULL;
     (void)cx;
     return wanted && cat_get_oid(&row->values[pg_class_relnamespace]) == in->schema
                ? add_target(in->g, kind == 'S' ? 's' : 'r', CAT_pg_class, cat_get_oid(&row->values[pg_class_oid]))
@@ -360,6 +360,7 @@ static Status read_privileges(Ddl *d, const AstGrantStmt *q, AclMode possible, G
             return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "invalid privilege type %s for %s", mode_word(mode),
                             columns                              ? "column"
                             : q->object_kind == AST_OBJECT_TABLE ? "relation"
+                            : q->object_kind == AST_OBJECT_FOREIGN_SERVER ? "foreign server"
                                                                  : ast_object_name(q->object_kind));
         }
         TRY(mode == ACL_MAINTAIN ? ddl_require_newest_format(d, "privilege", "MAINTAIN") : ST_OK);
@@ -415,7 +416,7 @@ static const char *kind_word(const Target *t, const HeapValue *row)
 {
     const ObjectClass *c = object_class_of_table(t->table);
     if (c != NULL) {
-        return ast_object_name(c->kinds[0]);
+        return t->kind == 'S' ? "foreign server" : ast_object_name(c->kinds[0]);
     }
     switch (t->kind) {
     case 's': return "sequence";
@@ -427,6 +428,7 @@ static const char *kind_word(const Target *t, const HeapValue *row)
     switch (row[pg_class_relkind].u8) {
     case 'v': return "view";
     case 'm': return "materialized view";
+    case 'f': return "foreign table";
     default: return "table";
     }
 }

@@ -97,6 +97,12 @@ static bool is_grant_only(const Item *item)
     return item->table == CAT_pg_default_acl || item->table == CAT_pg_policy || item->table == CAT_pg_parameter_acl;
 }
 
+/* A user mapping goes with DROP OWNED, but REASSIGN OWNED leaves it to its role. */
+static bool changes_owner(const Item *item)
+{
+    return item->owned && !is_grant_only(item) && item->table != CAT_pg_user_mapping;
+}
+
 /* Locked; *out_gone: dropped since we looked. */
 static Status lock_item(Ddl *d, const Item *item, LockMode mode, bool *out_gone)
 {
@@ -261,7 +267,7 @@ STATUS ddl_drop_owned(Ddl *d, const AstDropOwnedStmt *q)
 static Status reassign(Ddl *d, const Item *item, Oid owner)
 {
     bool gone;
-    if (!item->owned || is_grant_only(item)) {
+    if (!changes_owner(item)) {
         return ST_OK;
     }
     TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
@@ -300,7 +306,7 @@ static Status keep_authors(const Items *items, Oid owner)
     }
     for (size_t i = 0; i < items->list.n; i++) {
         const Item *item = &items->list.v[i];
-        bool is_skipped = !item->owned || is_grant_only(item);
+        bool is_skipped = !changes_owner(item);
         TRY(is_skipped ? ST_OK : lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &is_skipped));
         TRY(is_skipped ? ST_OK : is_part(d, item, &is_skipped));
         TRY(is_skipped ? ST_OK : address_of(d, item, &objects[n++]));

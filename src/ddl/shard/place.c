@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "catalog/objects/foreign.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/rules.h"
 #include "distributed/events/events.h"
@@ -136,6 +137,9 @@ Status ddl_place_new_table(Ddl *d, Oid table, const CatRelation *partitioned, co
     TRY(read_wish(d, options, &wish));
     TRY(tape_agree(d->cx, d->v, &is_eager, sizeof is_eager));
     TRY(ddl_again(d, table, &rel));
+    if (cat_is_foreign(rel)) { /* It cannot be placed, so it cannot be a partition of a distributed table. */
+        return partitioned != NULL ? placement_check_partition(d->cx, partitioned, rel) : ST_OK;
+    }
     if (partitioned != NULL && cat_is_distributed(partitioned) && !wish.is_reference) {
         wish.key = wish.key.p != NULL ? wish.key : str_from(partitioned->columns[partitioned->placement->key - 1].name);
         wish.n_shards = wish.has_shards ? wish.n_shards : partitioned->placement->colocation.n_shards;

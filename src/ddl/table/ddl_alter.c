@@ -7,6 +7,7 @@
 #include "catalog/define/filled.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/record_domain.h"
+#include "ddl/foreign/foreign.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
 #include "ddl/table/not_null.h"
@@ -184,12 +185,13 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     bool computed = c.serial || c.identity != NULL || c.generated != NULL;
     CatColumn column = {.name = (char *)(uintptr_t)c.as_new.name.p, .type = c.as_new.type, .typmod = c.as_new.typmod};
     TRY(catalog_value_type(d->cx, d->v, column.type, column.typmod, &column.value_type));
-    TRY(c.default_value == NULL && !computed ? domain_fill(d, rel, &column, &fill, &filled) : ST_OK);
+    const bool has_rows = !cat_is_foreign(rel);
+    TRY(has_rows && c.default_value == NULL && !computed ? domain_fill(d, rel, &column, &fill, &filled) : ST_OK);
     if (c.default_value != NULL) {
         TRY(bind_definition(d->cx, &d->expressions, NULL, &column, c.default_value->expr, &value));
         if (!expr_is_null_const(value.expr)) {
             c.as_new.default_text = value.text;
-            TRY(ddl_replays(d) ? ST_OK : fill_value(d, rel, value.expr, &column.value_type, &fill, &filled));
+            TRY(ddl_replays(d) || !has_rows ? ST_OK : fill_value(d, rel, value.expr, &column.value_type, &fill, &filled));
             TRY(ddl_agree_on_value(d, &column.value_type, &fill, &filled));
         }
     }
@@ -212,7 +214,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     TRY(ddl_tune_new_column(d, rel, &rel->columns[attnum - 1], &c));
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
-    if (((value.expr != NULL && !is_cast_null(value.expr)) || computed || demands) && !filled) {
+    if (((value.expr != NULL && !is_cast_null(value.expr)) || computed || demands) && !filled && has_rows) {
         TRY(ddl_agree_on_fill(d, rel, &rel->columns[attnum - 1]));
         TRY(c.serial || c.identity != NULL ? ddl_lend_numbers(d, rel, attnum) : ST_OK);
         TRY(fill_by_update(d, rel, c.as_new.name));
@@ -238,7 +240,10 @@ static Status add_column(Alter *a, const CatRelation *rel, const AstAlterTableCm
     }
     DdlColumn *c = &a->added[a->n_added++];
     TRY(ddl_column_definition(d, rel->name, def, c));
-    return ddl_add_column(d, rel, c);
+    TRY(ddl_add_column(d, rel, c));
+    return cat_is_foreign(rel) && def->fdw_options.count > 0
+               ? foreign_column_set_options(d, rel, def->name, &def->fdw_options)
+               : ST_OK;
 }
 
 static Pass pass_of_constraint(const AstConstraint *c)
@@ -576,6 +581,10 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_ENABLE_ALWAYS_RULE:
     case AST_ALTER_ENABLE_REPLICA_RULE:
     case AST_ALTER_DISABLE_RULE: return ddl_enable_rule(a->d, rel, cmd);
+    case AST_ALTER_GENERIC_OPTIONS:
+        return foreign_table_set_options(a->d, rel, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items);
+    case AST_ALTER_ALTER_COLUMN_GENERIC_OPTIONS:
+        return foreign_column_set_options(a->d, rel, cmd->name, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items);
     default: return ddl_unsupported(a->d, -1, "this form of ALTER TABLE");
     }
 }
@@ -685,15 +694,16 @@ static Status alter_sequence(Ddl *d, const CatRelation *rel, const AstList *comm
     return ST_OK;
 }
 
-/* A table, or a view, which has fewer of the subcommands. */
+/* A table, or a view or a foreign table, which have fewer of the subcommands. */
 static Status own_altered(Ddl *d, const CatRelation *rel, const AstList *commands)
 {
-    if (rel->kind != 'v' && rel->kind != 'm') {
+    if (rel->kind != 'v' && rel->kind != 'm' && !cat_is_foreign(rel)) {
         return ddl_own_table(d, rel);
     }
     TRY(ddl_own_relation(d, rel));
     for (uint32_t i = 0; i < commands->count; i++) {
-        TRY(ddl_view_takes(d, rel, AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD)));
+        const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
+        TRY(cat_is_foreign(rel) ? foreign_table_takes(d, rel, cmd) : ddl_view_takes(d, rel, cmd));
     }
     return ST_OK;
 }
@@ -745,6 +755,12 @@ static LockMode lock_of(const AstAlterTableCmd *cmd)
     }
 }
 
+/* Returns the kind of relation that ALTER VIEW, MATERIALIZED VIEW or FOREIGN TABLE demands, and 0 for other statements. */
+static char demanded_kind(AstObjectKind kind)
+{
+    return kind == AST_OBJECT_VIEW ? 'v' : kind == AST_OBJECT_MATVIEW ? 'm' : kind == AST_OBJECT_FOREIGN_TABLE ? 'f' : '\0';
+}
+
 STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
 {
     LockMode mode = LOCK_SHARE_UPDATE_EXCLUSIVE;
@@ -753,8 +769,8 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     if (q->object_kind == AST_OBJECT_TYPE) {
         return ddl_alter_attributes(d, q);
     }
-    char view = q->object_kind == AST_OBJECT_VIEW ? 'v' : q->object_kind == AST_OBJECT_MATVIEW ? 'm' : '\0';
-    if (!index && view == '\0' && q->object_kind != AST_OBJECT_TABLE && q->object_kind != AST_OBJECT_SEQUENCE) {
+    const char demanded = demanded_kind(q->object_kind);
+    if (!index && demanded == '\0' && q->object_kind != AST_OBJECT_TABLE && q->object_kind != AST_OBJECT_SEQUENCE) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "altering a %s is not supported",
                         ast_object_name(q->object_kind));
     }
@@ -780,7 +796,7 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     if (q->object_kind == AST_OBJECT_SEQUENCE) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence", rel->name);
     }
-    if (view != '\0' && rel->kind != view) {
+    if (demanded != '\0' && rel->kind != demanded) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", rel->name, ast_object_name(q->object_kind));
     }
     TRY(rel->kind == 'i' || index ? own_index(d, rel) : own_altered(d, rel, &q->commands));
@@ -957,11 +973,11 @@ static Status rename_relation(Ddl *d, const AstRenameStmt *q)
         return rename_whole(d, rel, q->new_name);
     }
     bool view = rel->kind == 'v' || rel->kind == 'm';
-    if ((q->kind == AST_OBJECT_VIEW && rel->kind != 'v') || (q->kind == AST_OBJECT_MATVIEW && rel->kind != 'm')) {
+    if (demanded_kind(q->kind) != '\0' && rel->kind != demanded_kind(q->kind)) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", rel->name, ast_object_name(q->kind));
     }
-    TRY(view && q->kind != AST_OBJECT_TABCONSTRAINT ? ddl_own_relation(d, rel) : ddl_own_table(d, rel));
-    bool whole = q->kind == AST_OBJECT_TABLE || q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW;
+    TRY(view && q->kind != AST_OBJECT_TABCONSTRAINT ? ddl_own_relation(d, rel) : ddl_own_table_or_foreign(d, rel));
+    bool whole = q->kind == AST_OBJECT_TABLE || demanded_kind(q->kind) != '\0';
     return whole ? rename_whole(d, rel, q->new_name) : rename_part(d, rel, q);
 }
 
@@ -998,6 +1014,8 @@ STATUS ddl_rename(Ddl *d, const AstRenameStmt *q)
                       : q->kind == AST_OBJECT_VIEW || q->relation_kind == AST_OBJECT_VIEW ? "ALTER VIEW"
                       : q->kind == AST_OBJECT_MATVIEW || q->relation_kind == AST_OBJECT_MATVIEW
                           ? "ALTER MATERIALIZED VIEW"
+                      : q->kind == AST_OBJECT_FOREIGN_TABLE || q->relation_kind == AST_OBJECT_FOREIGN_TABLE
+                          ? "ALTER FOREIGN TABLE"
                       : q->kind == AST_OBJECT_SCHEMA                                        ? "ALTER SCHEMA"
                       : q->kind == AST_OBJECT_DATABASE                                      ? "ALTER DATABASE"
                       : q->kind == AST_OBJECT_ROLE                                          ? "ALTER ROLE"
@@ -1009,6 +1027,7 @@ STATUS ddl_rename(Ddl *d, const AstRenameStmt *q)
     case AST_OBJECT_TABLE:
     case AST_OBJECT_VIEW:
     case AST_OBJECT_MATVIEW:
+    case AST_OBJECT_FOREIGN_TABLE:
     case AST_OBJECT_INDEX:
     case AST_OBJECT_SEQUENCE:
     case AST_OBJECT_COLUMN:

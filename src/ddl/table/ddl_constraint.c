@@ -5,6 +5,7 @@
 
 #include "catalog/rights/authorship.h"
 #include "catalog/objects/record_domain.h"
+#include "ddl/foreign/foreign.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
@@ -26,6 +27,9 @@ static Status check_rows(Ddl *d, const CatRelation *rel, Str name, Str condition
     const char *table;
     Str schema;
     bool any;
+    if (cat_is_foreign(rel)) { /* Its constraints are declarations, which nobody checks. */
+        return ST_OK;
+    }
     TRY(ddl_full_name(d, rel, &table));
     const char *sql = ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p);
     Oid author = 0;
@@ -690,6 +694,9 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
     }
     TRY(not_null_release_name(d, table, c->name));
     TRY(ddl_again(d, table, &rel));
+    if (cat_is_foreign(rel)) {
+        TRY(foreign_table_admit_constraint(d, c));
+    }
     TRY(ddl_prepare_constraint(d, rel, c, rows, &merged));
     TRY(merged ? ST_OK : add_constraint(d, rel, c, column, rows));
     return ddl_pass_on_constraint(d, rel, rows);

@@ -20,7 +20,7 @@ STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out)
         return st;
     }
     out->options = like->options;
-    if (out->from->kind != 'r' && out->from->kind != 'v' && out->from->kind != 'm' && out->from->kind != 'c') {
+    if (strchr("rvmcf", out->from->kind) == NULL) {
         st = ddl_fail(d, like->relation->node.location, ST_WRONG_OBJECT_TYPE,
                       "relation \"%s\" is invalid in LIKE clause", out->from->name);
         err_detail(d->cx->err, "This operation is not supported for %s.",

@@ -20,6 +20,7 @@ static Status is_kind(Ddl *d, AstObjectKind kind, const CatRelation *rel)
     char wanted = kind == AST_OBJECT_SEQUENCE  ? 'S'
                   : kind == AST_OBJECT_VIEW    ? 'v'
                   : kind == AST_OBJECT_MATVIEW ? 'm'
+                  : kind == AST_OBJECT_FOREIGN_TABLE ? 'f'
                                                : rel->kind;
     if (rel->kind == wanted && rel->kind != 'i') {
         return ST_OK;
@@ -62,6 +63,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
                       : q->kind == AST_OBJECT_SEQUENCE ? "ALTER SEQUENCE"
                       : q->kind == AST_OBJECT_VIEW     ? "ALTER VIEW"
                       : q->kind == AST_OBJECT_MATVIEW  ? "ALTER MATERIALIZED VIEW"
+                      : q->kind == AST_OBJECT_FOREIGN_TABLE ? "ALTER FOREIGN TABLE"
                                                        : NULL;
     if (tag == NULL) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "changing the schema of a %s is not supported",

@@ -11,6 +11,7 @@
 #include "catalog/objects/collation.h"
 #include "catalog/define/rewrite.h"
 #include "catalog/index_text.h"
+#include "catalog/objects/foreign.h"
 #include "catalog/statistics/statistics.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
@@ -179,6 +180,10 @@ static Status read_value(Retype *r, Change *c)
         err_detail(d->cx->err, "Column \"%s\" is a generated column.", c->was->name);
         return st;
     }
+    if (cat_is_foreign(r->old)) { /* No value is converted, so any type will do. */
+        c->how = RELABEL_NONE;
+        return node == NULL ? ST_OK : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table", r->old->name);
+    }
     if (node == NULL) {
         TRY(old_column(d, c->was, &node));
     }
@@ -252,7 +257,9 @@ static Status read_change(Retype *r, const AstAlterTableCmd *cmd)
     c->now.collation = c->as_new.collation != 0 ? c->as_new.collation : t.collation;
     TRY(catalog_value_type(d->cx, d->v, c->now.type, c->now.typmod, &c->now.value_type));
     TRY(read_value(r, c));
-    TRY(ddl_check_same_everywhere(d, r->old, c->value.expr));
+    if (!cat_is_foreign(r->old)) {
+        TRY(ddl_check_same_everywhere(d, r->old, c->value.expr));
+    }
     TRY(read_default(r, c));
     r->n++;
     r->rewrites |= c->how == RELABEL_NONE;
@@ -400,6 +407,9 @@ static Status rewrite(Retype *r)
     Ddl *d = r->d;
     StrBuf sb;
     const char *comma = "";
+    if (cat_is_foreign(r->old)) {
+        return ST_OK;
+    }
     strbuf_init(&sb, d->cx->budget);
     for (uint16_t i = 0; i < r->old->n_columns; i++) {
         const CatColumn *c = &r->old->columns[i];

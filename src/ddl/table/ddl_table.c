@@ -1,11 +1,12 @@
 /*
- * ddl/table/ddl_table.c: CREATE TABLE, and what a column definition says.
+ * ddl/table/ddl_table.c: CREATE TABLE and CREATE FOREIGN TABLE, and what a column definition says.
  *
  * The table is made first, then its DEFAULT and CHECK expressions are bound to it, then come the indexes: so each step works on
  * what the catalog says, as ALTER TABLE does, and the two share their code.
  */
 #include "catalog/extension/members.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/foreign/foreign.h"
 #include "ddl/locale/collation.h"
 #include "ddl/table/history.h"
 #include "ddl/ddl_int.h"
@@ -311,6 +312,7 @@ typedef struct NewConstraint {
 
 typedef struct Create {
     Ddl *d;
+    const AstCreateForeignTableStmt *foreign; /* NULL: the table is not foreign */
     const char *table;
     Oid oid;
     DdlColumn *columns;
@@ -341,6 +343,10 @@ static Status allocate(Create *c, const AstList *elements)
         constraints += n->tag == AST_COLUMN_DEF ? ((const AstColumnDef *)n)->constraints.count : 1;
         if (n->tag == AST_TABLE_LIKE) {
             TRY(ddl_like_open(c->d, (const AstTableLike *)n, &c->likes[c->n_likes]));
+            if (c->foreign != NULL) {
+                c->likes[c->n_likes].options &=
+                    ~(AST_LIKE_INDEXES | AST_LIKE_IDENTITY | AST_LIKE_STORAGE | AST_LIKE_COMPRESSION);
+            }
             columns += c->likes[c->n_likes++].from->n_columns;
         }
     }
@@ -557,7 +563,8 @@ static Status add_constraints(Create *c)
         for (uint32_t i = 0; i < c->n_constraints; i++) {
             const NewConstraint *n = &c->constraints[i];
             if (rank(n) == r && !is_redundant(c, i)) {
-                TRY(ddl_add_constraint(c->d, c->oid, n->c, n->column, false));
+                /* A new foreign table may have rows, so NOT VALID stays. */
+                TRY(ddl_add_constraint(c->d, c->oid, n->c, n->column, c->foreign != NULL));
             }
         }
     }
@@ -595,9 +602,9 @@ static Status set_persistence(Ddl *d, const AstCreateStmt *q, Oid table, Oid sch
                : ST_OK;
 }
 
-STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
+static Status create(Ddl *d, const AstCreateStmt *q, const AstCreateForeignTableStmt *foreign)
 {
-    Create c = {.d = d, .table = q->relation->name.p};
+    Create c = {.d = d, .foreign = foreign, .table = q->relation->name.p};
     DdlTables parents;
     Oid schema;
     bool exists;
@@ -617,7 +624,8 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(parents.n > 0 || q->of_type != NULL ? inherit_columns(&c, q, &parents) : ST_OK);
     TRY(one_primary_key(&c));
     TRY(exists_already(d, q, schema, &exists));
-    TRY(catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
+    TRY(foreign != NULL ? foreign_table_create(d, foreign, schema, c.as_new, c.n_columns, &c.oid)
+                        : catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
     TRY(set_persistence(d, q, c.oid, schema));
     TRY(default_acl_of_relation(d, 'r', c.oid, schema));
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
@@ -630,4 +638,14 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(add_constraints(&c));
     TRY(ddl_place_new_table(d, c.oid, q->partition_bound != NULL ? parents.v[0] : NULL, &q->options));
     return capture_created(d->s, c.oid);
+}
+
+STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
+{
+    return create(d, q, NULL);
+}
+
+STATUS ddl_create_foreign_table(Ddl *d, const AstCreateForeignTableStmt *q)
+{
+    return create(d, q->table, q);
 }

@@ -3,6 +3,7 @@
  */
 #include "ddl/table/not_null.h"
 
+#include "catalog/objects/foreign.h"
 #include "catalog/objects/record_domain.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/table/history.h"
@@ -44,7 +45,7 @@ static Status find(Ddl *d, const CatRelation *rel, Str name, const CatColumn **o
     *out_column = NULL;
     for (unsigned i = 0; i < rel->n_columns && (row == NULL || row->type == 'n'); i++) {
         TRY(catalog_not_null(d->cx, d->v, rel, &rel->columns[i], out));
-        if (rel->kind == 'r' && out->oid != 0 && str_eq(name, str_from(out->name))) {
+        if (cat_is_table_or_foreign(rel) && out->oid != 0 && str_eq(name, str_from(out->name))) {
             *out_column = &rel->columns[i];
             break;
         }
@@ -67,7 +68,7 @@ Status not_null_store_name(Ddl *d, Str name, const CatRelation **io_rel)
 Status not_null_keep_names(Ddl *d, const CatRelation *from, Oid table)
 {
     const CatRelation *to = NULL;
-    if (!is_version_18(d) || from->kind != 'r') {
+    if (!is_version_18(d) || !cat_is_table_or_foreign(from)) {
         return ST_OK;
     }
     TRY(ddl_again(d, table, &to));
@@ -114,7 +115,7 @@ Status not_null_rename(Ddl *d, const CatRelation *rel, const AstRenameStmt *q, b
     TRY(ddl_subtree(d, rel, LOCK_ACCESS_EXCLUSIVE, &tables));
     for (uint32_t i = 0; i < tables.n; i++) {
         const CatConstraint *row = ddl_constraint_named(tables.v[i], q->old_name);
-        TRY(ddl_own_table(d, tables.v[i]));
+        TRY(ddl_own_table_or_foreign(d, tables.v[i]));
         if (row != NULL && row->type == 'n') {
             TRY(catalog_rename_constraint(d->cx, d->v, tables.v[i]->oid, row->oid, q->new_name));
         }

@@ -6,6 +6,7 @@
  */
 #include "ddl/table/proof.h"
 
+#include "catalog/objects/foreign.h"
 #include "expr/refute.h"
 #include "parse/parse.h"
 
@@ -56,6 +57,10 @@ Status ddl_any_row_where(Ddl *d, Oid author, const CatRelation *table, const cha
 {
     const char *name = NULL;
     bool is_impossible = false;
+    if (cat_is_foreign(table)) {
+        *out_any = false;
+        return ST_OK;
+    }
     const Status st = condition != NULL ? prove(d, table, condition, &is_impossible) : ST_OUT_OF_MEMORY;
     if (st == ST_INSUFFICIENT_PRIVILEGE) { /* for something that a check names, and the scan does not need */
         err_clear(d->cx->err);

@@ -26,13 +26,16 @@ static const char *kind_in_plural(char kind)
 Status trigger_check_relation(Ddl *d, const CatRelation *rel, uint8_t type)
 {
     const bool instead = (type & TRIGGER_INSTEAD) != 0;
-    if (rel->kind != 'r' && rel->kind != 'v') {
+    if (rel->kind != 'r' && rel->kind != 'v' && rel->kind != 'f') {
         const Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "relation \"%s\" cannot have triggers", rel->name);
         err_detail(d->cx->err, "This operation is not supported for %s.", kind_in_plural(rel->kind));
         return st;
     }
     if (rel->kind == 'r' && instead) {
         return wrong_relation(d, rel, "table", "Tables cannot have INSTEAD OF triggers.");
+    }
+    if (rel->kind == 'f' && instead) {
+        return wrong_relation(d, rel, "foreign table", "Foreign tables cannot have INSTEAD OF triggers.");
     }
     if (rel->kind == 'v' && !instead && (type & TRIGGER_ROW) != 0) {
         return wrong_relation(d, rel, "view", "Views cannot have row-level BEFORE or AFTER triggers.");
@@ -70,6 +73,9 @@ static Status may_have_transitions(Ddl *d, const AstCreateTriggerStmt *q, const 
     const unsigned events = type & TRIGGER_EVENTS;
     if (rel->kind == 'v') {
         return wrong_relation(d, rel, "view", "Triggers on views cannot have transition tables.");
+    }
+    if (rel->kind == 'f') {
+        return wrong_relation(d, rel, "foreign table", "Triggers on foreign tables cannot have transition tables.");
     }
     if (q->row && rel->n_parents > 0) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "ROW triggers with transition tables are not supported on %s",

@@ -110,6 +110,11 @@ static Status take_oid(Ddl *d, const CatRelation *rel, const TriggerDef *def, Ca
 
 static Status add_constraint(Ddl *d, const CatRelation *rel, CatTrigger *io)
 {
+    if (rel->kind == 'f') {
+        const Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is a foreign table", rel->name);
+        err_detail(d->cx->err, "Foreign tables cannot have constraint triggers.");
+        return st;
+    }
     const CatConstraintNew c = {
         .name = str_from(io->name), .type = 't', .deferrable = io->deferrable, .deferred = io->deferred};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &c, &io->constraint));

@@ -28,6 +28,7 @@ static Status not_lockable(Session *s, const CatRelation *rel)
                rel->kind == 'i'   ? "indexes"
                : rel->kind == 'S' ? "sequences"
                : rel->kind == 'm' ? "materialized views"
+               : rel->kind == 'f' ? "foreign tables"
                                   : "composite types");
     return st;
 }

@@ -42,6 +42,7 @@ enum {
     (OID_EXTENSION_FIRST + ((extension) + (n) / (room)) * EXTENSION_OIDS + (start) + (n) % (room) +                    \
      0 * (int)sizeof(struct { int needs_another_block : (n) / (room) < extension##_BLOCKS; }))
 
+enum { OID_FDW_HANDLER = 3115 }; /* the result of a function that names the code of a foreign-data wrapper */
 enum { OID_TSM_HANDLER = 3310 }; /* the result of a function that names a method of TABLESAMPLE */
 
 /* Returns whether the OID lies in the range reserved for the built-in extensions. */

@@ -236,7 +236,7 @@ static void queries(void **state)
         "rollback to s",
         "prepare transaction 'x'",
         "call f(1, a => 2)",
-        "drop user mapping for a server s",
+        "create language x handler y",
     };
     for (size_t i = 0; i < ARRAY_LEN(sqls); i++) {
         expect_round_trip(*state, sqls[i]);

@@ -220,9 +220,9 @@ static void alter_and_drop_name_their_objects(void **state)
 static void unsupported_statements_name_the_feature(void **state)
 {
     static const char *const cases[][2] = {
-        {"drop user mapping for a server s", "DROP USER MAPPING"},
+        {"create conversion c for 'a' to 'b' from f", "CREATE CONVERSION"},
         {"create language x handler y", "CREATE LANGUAGE"},
-        {"create foreign table t (a int) server s", "CREATE FOREIGN TABLE"},
+        {"create access method m type index handler h", "CREATE ACCESS METHOD"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const AstUnsupported *u = AS(must_parse_one(*state, cases[i][0]), Unsupported, UNSUPPORTED);
