@@ -16,8 +16,8 @@ project('rustdb', 'c',
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'client', 's3', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
-  'distributed', 'logical', 'incremental', 'ddl', 'arrow', 'parquet', 'import', 'sources', 'copy', 'plpgsql', 'contrib',
-  'replication', 'monitor', 'maintenance', 'boot', 'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
+  'distributed', 'logical', 'incremental', 'ddl', 'arrow', 'parquet', 'import', 'sources', 'copy', 'plpgsql', 'remote',
+  'contrib', 'replication', 'monitor', 'maintenance', 'boot', 'lib', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
 fs = import('fs')

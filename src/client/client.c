@@ -107,6 +107,23 @@ static Status read_more(Client *c, size_t missing, int wait_ms, Error *err)
     return st;
 }
 
+Status client_send_reading(Client *c, Str messages, Error *err)
+{
+    while (messages.len > 0) {
+        Status st = stream_try_send(&c->stream, &messages, err);
+        if (st == ST_WOULD_BLOCK) {
+            st = read_more(c, 0, 0, err);
+        }
+        if (st == ST_WOULD_BLOCK) {
+            st = stream_await_room(&c->stream, err);
+        }
+        if (st != ST_OK) {
+            return st == ST_END ? err_set(err, ST_CONNECTION_FAILURE, "the server closed the connection") : st;
+        }
+    }
+    return ST_OK;
+}
+
 static void note_parameter(Client *c, Str body)
 {
     const Str name = message_string(&body), value = message_string(&body);

@@ -15,6 +15,7 @@ typedef struct Client {
     Stream stream;
     char state;  /* of the last ReadyForQuery: 'I', 'T', 'E' */
     int version; /* the major number of server_version */
+    bool has_used_password; /* the server has asked for it */
 
     /* Private. */
     char is_standby, is_read_only; /* as the server has reported: 't', 'f', or 0 */
@@ -49,6 +50,11 @@ static inline uint32_t client_pid(const Client *c)
 STATUS client_send(Client *c, char type, const void *body, size_t bytes, Error *err);
 /* Sends a Query message, without waiting for the answer. */
 STATUS client_send_query(Client *c, Str text, Error *err);
+/*
+ * Sends whole messages. While the server takes no more it receives the answers, so that a server which waits to send
+ * them can go on. The body of the last message that was received becomes invalid.
+ */
+STATUS client_send_reading(Client *c, Str messages, Error *err);
 
 typedef struct ClientMessage {
     char type;

@@ -170,6 +170,7 @@ static Status accept_login(Login *l, Error *err)
         return err_set(err, ST_CONNECTION_FAILURE, "server did not complete authentication");
     }
     TRY(l->state == LOGIN_BEGUN ? check_method(l, CONN_BY_NOTHING, err) : ST_OK);
+    l->client->has_used_password = l->state == LOGIN_PROVED;
     l->state = LOGIN_ACCEPTED;
     return ST_OK;
 }

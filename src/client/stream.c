@@ -7,7 +7,7 @@
 
 #include "base/try.h"
 #include "client/stream.h"
-#include "os/net/socket.h"
+#include "os/net/dial.h"
 
 enum { SSL_REQUEST = 1234 << 16 | 5679, POLL_MS = 20, PASSWD_BYTES = 4096 };
 
@@ -24,7 +24,7 @@ static Status wait_within(const Stream *s, bool writing, int wait_ms, Error *err
     }
     Status st = ST_WOULD_BLOCK;
     for (int64_t waited = 0; st == ST_WOULD_BLOCK && (wait_ms < 0 || waited < wait_ms); waited += POLL_MS) {
-        ctx_wait_begin(s->cx, WAIT_NONE);
+        ctx_wait_begin(s->cx, s->wait_event);
         st = net_wait(s->fd, writing, POLL_MS, err);
         ctx_wait_end(s->cx);
         const Status interrupt = ctx_poll(s->cx);
@@ -41,6 +41,12 @@ static Status timed_out(Status st, Error *err)
 static Status wait_for(const Stream *s, bool writing, Error *err)
 {
     return timed_out(wait_within(s, writing, s->wait_ms, err), err);
+}
+
+Status stream_await_room(const Stream *s, Error *err)
+{
+    const Status st = wait_within(s, true, POLL_MS, err);
+    return st == ST_WOULD_BLOCK ? ST_OK : st;
 }
 
 /* ---- bytes ---- */
@@ -215,12 +221,43 @@ static Status connect_unix(const ClientTarget *target, Error *err, int *out_fd)
     return strcmp(name, wanted) == 0 ? ST_OK : err_set(err, ST_CONNECTION_FAILURE, "requirepeer specifies \"%s\", but actual peer user name is \"%s\"", wanted, name);
 }
 
+static Status dial_address(const NetAddr *address, Stream *io_stream, Error *err)
+{
+    TRY(net_dial(address, NULL, err, &io_stream->fd));
+    TRY(wait_for(io_stream, true, err));
+    return net_dial_outcome(io_stream->fd, err);
+}
+
+/* As net_connect_tcp, but its waits free the thread of target->cx, and an interrupt ends them. */
+static Status dial_interruptibly(const ClientTarget *target, Error *err, int *out_fd)
+{
+    Stream s = {.fd = -1, .wait_ms = target->info->timeout_ms, .cx = target->cx, .wait_event = target->wait_event};
+    NetResolved all;
+    Error why;
+    ctx_wait_begin(s.cx, s.wait_event);
+    const Status resolved = net_resolve(target_address(target), target->port, err, &all);
+    ctx_wait_end(s.cx);
+    TRY(resolved);
+    err_clear(&why);
+    for (unsigned i = 0; i < all.count && ctx_poll(s.cx) == ST_OK; i++) {
+        err_clear(&why);
+        if (dial_address(&all.at[i], &s, &why) == ST_OK) {
+            *out_fd = s.fd;
+            return ST_OK;
+        }
+        net_close(s.fd);
+        s.fd = -1;
+    }
+    return err_set(err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "connection to server at \"%s\", port %u failed: %s",
+                   target_address(target), target->port, why.message != NULL ? why.message : "interrupted");
+}
+
 /* As in libpq, keepalives=0 also turns tcp_user_timeout off. */
 static Status connect_tcp(const ClientTarget *target, Error *err, int *out_fd)
 {
     const int *n = target->info->number;
     const NetKeepalive keepalive = {.idle_s = n[CONN_KEEPALIVES_IDLE], .interval_s = n[CONN_KEEPALIVES_INTERVAL], .count = n[CONN_KEEPALIVES_COUNT], .user_timeout_ms = n[CONN_TCP_USER_TIMEOUT]};
-    TRY(net_connect_tcp(target_address(target), target->port, target->info->timeout_ms, err, out_fd));
+    TRY(target->cx != NULL ? dial_interruptibly(target, err, out_fd) : net_connect_tcp(target_address(target), target->port, target->info->timeout_ms, err, out_fd));
     return n[CONN_KEEPALIVES] != 0 ? net_set_keepalive(*out_fd, &keepalive, err) : ST_OK;
 }
 
@@ -228,7 +265,7 @@ Status stream_open(const ClientTarget *target, bool encrypted, Budget *budget, E
                    Stream *out_stream)
 {
     bool local = target_address(target)[0] == '/';
-    Stream s = {.fd = -1, .wait_ms = target->info->timeout_ms, .cx = target->cx};
+    Stream s = {.fd = -1, .wait_ms = target->info->timeout_ms, .cx = target->cx, .wait_event = target->wait_event};
     *out_refused = false;
     Status st = (local ? connect_unix : connect_tcp)(target, err, &s.fd);
     if (st == ST_OK && encrypted && !local) {

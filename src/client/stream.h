@@ -18,7 +18,8 @@ typedef struct ClientTarget {
     const ConnInfo *info;              /* everything else; outlives the connection */
     const char *encoding;              /* client_encoding; NULL = UTF8 */
     const char *replication;           /* "true" (physical), "database" (logical); NULL = an ordinary connection */
-    Ctx *cx;                           /* its interrupts end every wait but that for TCP's handshake; may be NULL */
+    Ctx *cx;                           /* its interrupts end every wait but that for the resolver; may be NULL */
+    WaitEvent wait_event;              /* what `cx` shows meanwhile */
     void (*report)(void *arg, Str name, Str value); /* a setting that the server tells of; may be NULL */
     void (*notice)(void *arg, Str body); /* a NoticeResponse; may be NULL */
     void *report_arg; /* of both */
@@ -35,6 +36,7 @@ typedef struct Stream {
     Tls *tls;    /* NULL: in clear */
     int wait_ms; /* how long the server may keep us waiting at a time; -1: for ever */
     Ctx *cx;     /* ClientTarget.cx */
+    WaitEvent wait_event;
 } Stream;
 
 /*
@@ -49,6 +51,8 @@ STATUS stream_send(Stream *s, const char *p, size_t bytes, Error *err);         
 STATUS stream_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes); /* waits for some */
 /* The same, but ST_WOULD_BLOCK if nothing comes within wait_ms. */
 STATUS stream_read_within(Stream *s, char *p, size_t room, int wait_ms, Error *err, size_t *out_bytes);
+/* Waits a few milliseconds at most for room to send. It fails only for an interrupt. */
+STATUS stream_await_room(const Stream *s, Error *err);
 /* These two never wait: ST_WOULD_BLOCK, or ST_END if the other side has hung up. What is sent is taken off *io_bytes. */
 STATUS stream_try_send(Stream *s, Str *io_bytes, Error *err);
 STATUS stream_try_read(Stream *s, char *p, size_t room, Error *err, size_t *out_bytes);

@@ -26,6 +26,7 @@ const SysWaitEvent SYS_WAIT_EVENTS[WAIT_EVENTS] = {
     [WAIT_GROUP] = {"IPC", "RemoteGroup", "Waiting for the answer of another group"},
     [WAIT_DECISION] = {"IPC", "CommitDecision", "Waiting for the outcome of a distributed transaction"},
     [WAIT_PURGE] = {"Timeout", "PurgeDelay", "Being slowed down so that purge can catch up"},
+    [WAIT_REMOTE_SERVER] = {"Extension", "RemoteServer", "Waiting for the server of a foreign table or of dblink"},
     [WAIT_SESSION_END] = {"IPC", "BackendTermination", "Waiting for a terminated session to end"},
 };
 

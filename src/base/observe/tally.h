@@ -36,6 +36,7 @@ typedef enum WaitEvent {
     WAIT_GROUP,       /* for the answer of another group of a cluster */
     WAIT_DECISION,    /* of a distributed transaction whose rows it reads */
     WAIT_PURGE,       /* for its turn to delete a row, while purge is behind */
+    WAIT_REMOTE_SERVER, /* of postgres_fdw or dblink */
     WAIT_EVENTS
 } WaitEvent;
 

@@ -1,0 +1,4 @@
+remote_sources = files(
+  'connect.c',
+  'requests.c',
+)
