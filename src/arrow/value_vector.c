@@ -9,6 +9,7 @@
 #include "arrow/source.h"
 #include "base/try.h"
 #include "types/numeric/numeric.h"
+#include "types/text/database_bytes.h"
 
 static bool is_integer(Oid type)
 {
@@ -132,5 +133,6 @@ Status arrow_reader_vector(const ArrowReader *r, FnCtx *fx, uint32_t column, uin
         }
     }
     strbuf_done(&text);
-    return st;
+    TRY(st);
+    return vector_check_encoding(fx, type, out, NULL, n);
 }

@@ -20,6 +20,7 @@ base_sources = files(
   'observe/relation_tally.c',
   'testing/code_paths.c',
   'text/distinct_names.c',
+  'text/byte_encoding.c',
   'text/encoding_name.c',
   'text/schedule.c',
   'text/scrub.c',

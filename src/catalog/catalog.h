@@ -237,6 +237,7 @@ typedef struct CatComputed {
     uint16_t *inputs;                                   /* attributes that they read, from 0, ascending */
     uint16_t n_inputs;
     const struct TsLookup *search; /* the objects of text search that they name; NULL = none of users */
+    const struct ByteEncoding *encoding; /* of the database; NULL = UTF8 */
 } CatComputed;
 
 /* ---- relations ---- */

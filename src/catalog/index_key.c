@@ -135,6 +135,7 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
         return ctx_nomem(cx, sizeof *c);
     }
     c->keys = keys;
+    c->encoding = catalog_encoding(v);
     Status st = v->catalog->bind_index(v->catalog->bind_arg, &sub, v, rel, x, bound, &c->predicate);
     for (unsigned k = 0; st == ST_OK && k < x->n_keys; k++) {
         if (x->columns[k].attnum == 0) {
@@ -233,6 +234,7 @@ static STATUS open_maker(Ctx *cx, CatKeys *k, const CatIndex *x, struct CatKeyMa
     m->row.count = 1;
     m->facts = *k->env.facts;
     m->facts.search = c->search;
+    m->facts.database_encoding = c->encoding;
     m->env = (ExprEnv){.facts = &m->facts};
     Status st =
         c->key_program != NULL ? expr_state_new(&k->cx, c->key_program, &m->env, 1, &k->arena, &m->keys) : ST_OK;

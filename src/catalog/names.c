@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
+#include "catalog/objects/collation.h"
 #include "catalog/partition/referencing.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/role_rights.h"
@@ -321,6 +322,18 @@ STATUS catalog_object(Ctx *cx, CatView *v, CatKind kind, Oid oid, CatObject *out
     return object_of(cx, v, object_key(v, kind, oid, (Str){NULL, 0}), out_object);
 }
 
+/* The shared catalogs hold characters. Under SQL_ASCII, a client names them by their bytes in UTF-8. */
+static Status shared_object_by_bytes(Ctx *cx, CatView *v, CatKind kind, Str name, CatObject *out_object)
+{
+    char room[CAT_NAME_MAX + 1] = "";
+    const Str bytes = {room, byte_encoding_encode(catalog_encoding(v), name, room)};
+    TRY(object_of(cx, v, object_key(v, kind, 0, name), out_object));
+    if (out_object->oid != 0 || bytes.len == name.len || !utf8_valid(bytes.p, bytes.len, NULL)) {
+        return ST_OK;
+    }
+    return object_of(cx, v, object_key(v, kind, 0, bytes), out_object);
+}
+
 STATUS catalog_object_named(Ctx *cx, CatView *v, CatKind kind, Oid schema, Str name, CatObject *out_object)
 {
     Status st = ST_OK;
@@ -330,6 +343,9 @@ STATUS catalog_object_named(Ctx *cx, CatView *v, CatKind kind, Oid schema, Str n
     }
     if (kind == CAT_SCHEMA && v->temp != 0 && str_eq(name, STR_LIT("pg_temp"))) {
         return catalog_object(cx, v, kind, v->temp, out_object);
+    }
+    if ((kind == CAT_ROLE || kind == CAT_DATABASE) && byte_encoding_id(catalog_encoding(v)) == ENC_SQL_ASCII) {
+        return shared_object_by_bytes(cx, v, kind, name, out_object);
     }
     if (kind != CAT_TYPE || schema != 0) {
         return object_of(cx, v, object_key(v, kind, kind == CAT_TYPE ? schema : 0, name), out_object);

@@ -103,6 +103,15 @@ static STATUS column_type(Load *l, CatColumn *c)
     return st;
 }
 
+/*
+ * The collation C of a system catalog has no collator, even in a single-byte encoding: all databases share the
+ * definitions of the catalogs' indexes, whose keys are bytes of UTF-8.
+ */
+static bool has_collator(const Load *l, Oid collation)
+{
+    return collation != COLLATION_C || l->rel->oid >= OID_FIRST_NORMAL;
+}
+
 static STATUS load_column(Load *l, const HeapValue *r)
 {
     int16_t attnum = (int16_t)r[pg_attribute_attnum].u16;
@@ -131,7 +140,7 @@ static STATUS load_column(Load *l, const HeapValue *r)
         return st;
     }
     c->value_type.collation = c->collation;
-    if (!c->dropped && c->value_type.phys == P_STR) {
+    if (!c->dropped && c->value_type.phys == P_STR && has_collator(l, c->collation)) {
         st = catalog_collator(l->cx, l->v, c->collation, &c->value_type.collator);
     }
     return st == ST_OK ? keep_text(l, &r[pg_attribute_attname], &c->name) : st;
@@ -295,7 +304,10 @@ static STATUS load_key_columns(Load *l, const HeapValue *r, CatIndex *x)
         }
         if (st == ST_OK && i < x->n_keys) {
             k->type.collation = vector_oid(&r[pg_index_indcollation], i);
-            st = index_key_load_collator(l->cx, l->v, k);
+            k->type.collator = NULL;
+            if (has_collator(l, k->type.collation)) {
+                st = index_key_load_collator(l->cx, l->v, k);
+            }
         }
     }
     return st;

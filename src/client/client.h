@@ -7,6 +7,7 @@
 #ifndef RDB_CLIENT_CLIENT_H
 #define RDB_CLIENT_CLIENT_H
 
+#include "base/text/byte_encoding.h"
 #include "client/stream.h"
 
 typedef struct Client {
@@ -16,6 +17,9 @@ typedef struct Client {
     char state;  /* of the last ReadyForQuery: 'I', 'T', 'E' */
     int version; /* the major number of server_version */
     bool has_used_password; /* the server has asked for it */
+
+    /* If the caller sets it, query.h converts statements to it, and the rows of client_query from it. */
+    const ByteEncoding *query_encoding;
 
     /* Private. */
     char is_standby, is_read_only; /* as the server has reported: 't', 'f', or 0 */

@@ -221,10 +221,11 @@ static Status send_startup(Client *c, Error *err)
 {
     const ClientTarget *t = &c->target;
     const char *options = t->info->v[CONN_OPTIONS];
+    const char *encoding = t->encoding != NULL ? t->encoding : "UTF8";
     const char *const pairs[][2] = {{"user", t->user},
                                     {"database", t->database},
                                     {"application_name", t->info->v[CONN_APPLICATION]},
-                                    {"client_encoding", t->encoding != NULL ? t->encoding : "UTF8"},
+                                    {"client_encoding", encoding[0] != '\0' ? encoding : NULL},
                                     {"options", options[0] != '\0' ? options : NULL},
                                     {"replication", t->replication}};
     StrBuf start;

@@ -29,7 +29,20 @@ typedef struct Collector {
     VEC(const char *) values;
     uint32_t n_columns;
     size_t n_rows;
+    const ByteEncoding *encoding; /* Client.query_encoding */
 } Collector;
+
+static const char *copy_value(const Collector *rows, Str value)
+{
+    if (rows->encoding == NULL) {
+        return arena_strndup(rows->arena, value.p, value.len);
+    }
+    char *text = arena_alloc(rows->arena, byte_encoding_decode(rows->encoding, value, NULL) + 1);
+    if (text != NULL) {
+        text[byte_encoding_decode(rows->encoding, value, text)] = '\0';
+    }
+    return text;
+}
 
 static Status collect_row(Collector *rows, Str body, Error *err)
 {
@@ -39,7 +52,7 @@ static Status collect_row(Collector *rows, Str body, Error *err)
     for (uint32_t i = 0; i < rows->n_columns; i++) {
         const uint32_t bytes = message_u32(&body);
         const Str value = message_bytes(&body, bytes != UINT32_MAX ? bytes : 0);
-        const char *copy = bytes != UINT32_MAX ? arena_strndup(rows->arena, value.p, value.len) : NULL;
+        const char *copy = bytes != UINT32_MAX ? copy_value(rows, value) : NULL;
         if ((copy == NULL && bytes != UINT32_MAX) || !VEC_PUSH(&rows->values, copy)) {
             return err_set(err, ST_OUT_OF_MEMORY, NULL);
         }
@@ -70,7 +83,16 @@ static Status read_results(Client *c, Collector *rows, Error *err)
 
 static Status send_text(Client *c, const char *sql, Error *err)
 {
-    return sql != NULL ? client_send_query(c, str_from(sql), err) : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    if (sql == NULL || c->query_encoding == NULL) {
+        return sql != NULL ? client_send_query(c, str_from(sql), err) : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    StrBuf text;
+    strbuf_init(&text, c->budget);
+    strbuf_puts(&text, sql);
+    const Str bytes = {text.p, byte_encoding_encode(c->query_encoding, strbuf_str(&text), text.p)};
+    const Status st = text.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : client_send_query(c, bytes, err);
+    strbuf_done(&text);
+    return st;
 }
 
 static Status read_rows(Client *c, Collector *rows, Error *err, ClientRows *out_rows)
@@ -89,7 +111,7 @@ static Status read_rows(Client *c, Collector *rows, Error *err, ClientRows *out_
 
 Status client_query(Client *c, const char *sql, Arena *arena, Error *err, ClientRows *out_rows)
 {
-    Collector rows = {.arena = arena, .values.budget = c->budget};
+    Collector rows = {.arena = arena, .values.budget = c->budget, .encoding = c->query_encoding};
     TRY(send_text(c, sql, err));
     const Status st = out_rows != NULL ? read_rows(c, &rows, err, out_rows) : read_results(c, NULL, err);
     VEC_DONE(&rows.values);

@@ -16,7 +16,7 @@ typedef struct ClientTarget {
     const char *user, *database;
     const char *(*ask_password)(void); /* called when the server wants one and `info` has none; may be NULL */
     const ConnInfo *info;              /* everything else; outlives the connection */
-    const char *encoding;              /* client_encoding; NULL = UTF8 */
+    const char *encoding;              /* client_encoding; NULL = UTF8, "" = the server's default */
     const char *replication;           /* "true" (physical), "database" (logical); NULL = an ordinary connection */
     Ctx *cx;                           /* its interrupts end every wait but that for the resolver; may be NULL */
     WaitEvent wait_event;              /* what `cx` shows meanwhile */

@@ -232,15 +232,22 @@ static Status read_columns(Copy *c)
 
 /* ---- life ---- */
 
+/* A caller that does not convert, such as HTTP, sees each byte of SQL_ASCII as a character of LATIN1, in COPY too. */
+static const ByteEncoding *database_encoding(const Copy *c)
+{
+    const SessionFacts *facts = session_facts(c->s);
+    const bool sees_characters = facts->client_converter == NULL && c->o.encoding == ENC_UTF8 &&
+                                 byte_encoding_id(facts->database_encoding) == ENC_SQL_ASCII;
+    return sees_characters ? byte_encoding(ENC_LATIN1) : facts->database_encoding;
+}
+
 static Status open(Copy *c, const AstCopyStmt *q, Str text)
 {
     AstNode *tree = c->from ? (AstNode *)(uintptr_t)&q->node : q->query;
     TRY(copy_read_options(c->s, q, text, &c->o));
     TRY(may_use_files(c, q));
-    c->converts = !copy_is_binary(c) && encoding_needs_conversion(c->o.encoding);
-    if (c->converts) {
-        converter_init(&c->converter, c->o.encoding, c->s->cx.budget);
-    }
+    c->converts = !copy_is_binary(c) &&
+                  converter_init_for(&c->converter, c->o.encoding, database_encoding(c), c->s->cx.budget);
     if (q->filename.p != NULL) {
         c->file = arena_strndup(c->s->cx.arena, q->filename.p, q->filename.len);
         if (c->file == NULL) {

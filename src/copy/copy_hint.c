@@ -168,6 +168,9 @@ void copy_hint_bytes(Copy *c, Status st)
     }
     if (c->s->error.message != NULL && strstr(c->s->error.message, ": 0x00") != NULL) {
         (void)hint(c, "The input contains a zero byte, which text cannot hold.");
+    } else if (c->converts && c->converter.database != NULL && st == ST_UNTRANSLATABLE_CHARACTER) {
+        err_hint(&c->s->error, "The database's encoding is %s.",
+                 encoding_name(byte_encoding_id(c->converter.database)));
     } else if (c->converts) {
         err_hint(&c->s->error, "The input does not seem to be in %s. Name its encoding with the option ENCODING.",
                  encoding_name(c->o.encoding));
@@ -303,7 +306,8 @@ static void inspect_encoding(Copy *c, Str portion)
         return;
     }
     c->in.hints.encoding_judged = true;
-    if (encoding_char_bytes_max(c->o.encoding) == 1 && utf8_valid(portion.p, len, NULL)) {
+    if (c->converter.database == NULL && encoding_char_bytes_max(c->o.encoding) == 1 &&
+        utf8_valid(portion.p, len, NULL)) {
         session_notice(c->s, "WARNING", ST_WARNING,
                        "Each character beyond ASCII becomes several wrong ones. Use ENCODING 'UTF8'.",
                        "the input looks like UTF-8 but is read as %s", encoding_name(c->o.encoding));

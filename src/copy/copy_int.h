@@ -32,6 +32,7 @@ typedef struct CopyOptions {
     uint64_t header_lines; /* skipped by COPY FROM; COPY TO writes at most one */
     bool header_match;
     Encoding encoding;
+    const ByteEncoding *database_encoding; /* of the bytes that escapes stand for; NULL = UTF8 */
     bool ignore_errors;    /* ON_ERROR ignore */
     uint64_t reject_limit; /* 0: none */
     CopyVerbosity verbosity;

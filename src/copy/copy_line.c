@@ -237,7 +237,12 @@ static uint32_t escaped_fields(const CopyOptions *o, Str line, char *scratch, Co
         while (at < line.len && line.p[at] != o->delimiter) {
             char c = line.p[at++];
             if (c == '\\' && at < line.len) {
-                at += unescape(line.p + at, line.len - at, &c);
+                const size_t used = unescape(line.p + at, line.len - at, &c);
+                at += used;
+                if (UNLIKELY(o->database_encoding != NULL) && used > 1) { /* a byte in digits */
+                    scratch += byte_encoding_decode(o->database_encoding, (Str){&c, 1}, scratch);
+                    continue;
+                }
             }
             *scratch++ = c;
         }

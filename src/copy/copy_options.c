@@ -355,7 +355,8 @@ static Status check_binary(Reader *r)
     if (r->o->marker.p != NULL) {
         return fail(r, -1, ST_SYNTAX_ERROR, "cannot specify DEFAULT in BINARY mode");
     }
-    if ((encoding_needs_conversion(r->o->encoding) ? r->o->encoding : ENC_UTF8) != r->client_encoding) {
+    const bool is_plain = !encoding_needs_conversion(r->o->encoding) && r->o->database_encoding == NULL;
+    if ((is_plain ? ENC_UTF8 : r->o->encoding) != r->client_encoding) {
         Status st =
             fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify another ENCODING than the client's in BINARY mode");
         err_hint(&r->s->error, "Set client_encoding instead.");
@@ -428,6 +429,7 @@ Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOpti
     r.client_encoding = client != NULL ? client->encoding : ENC_UTF8;
     *out = (CopyOptions){.format = COPY_TEXT,
                          .encoding = r.client_encoding,
+                         .database_encoding = session_facts(s)->database_encoding,
                          .parquet = {.codec = PARQUET_SNAPPY, .group_rows = PARQUET_GROUP_ROWS},
                          .lists_columns = stmt->columns.count > 0};
     out->parquet.numerics_as_text = !setting_has_behavior(s->settings, BEHAVIOR_decimal_exports);

@@ -9,6 +9,7 @@
 #include "copy/copy_int.h"
 #include "sources/sources.h"
 #include "types/json/json.h"
+#include "types/text/database_bytes.h"
 
 typedef struct Load {
     Copy *c;
@@ -159,6 +160,7 @@ static Status convert_column(Load *l, const Chunk *chunk, uint32_t i)
     const ValueType *type = &l->table->columns.types[l->columns[i]];
     const Vector *from = &chunk->columns[i];
     Vector *to = &l->c->in.rows.columns[i];
+    TRY(vector_check_encoding(&l->fx, type, from, NULL, chunk->count));
     if (fits_as_it_is(type, column, from, chunk->count)) {
         vec_ref(to, from);
         return ST_OK;

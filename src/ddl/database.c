@@ -5,7 +5,6 @@
  * listed as active (login.c). DROP and RENAME take ACCESS EXCLUSIVE, and then look for sessions. A copy takes SHARE, which lets logins
  * in, and keeps out work that must reach all databases: that takes ROW EXCLUSIVE.
  */
-#include "base/text/encoding_name.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/subscription.h"
 #include "catalog/other_database.h"
@@ -36,18 +35,6 @@ typedef struct DatabaseOptions {
 } DatabaseOptions;
 
 /* ---- options ---- */
-
-static Status check_encoding(Ddl *d, Str name)
-{
-    Encoding encoding = ENC_COUNT;
-    if (str_eq(name, STR_LIT("6")) || (encoding_find(name, &encoding) && encoding == ENC_UTF8)) {
-        return ST_OK;
-    }
-    if (encoding == ENC_COUNT && !ascii_digit(name.p[0])) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s is not a valid encoding name", name.p);
-    }
-    return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported: databases are UTF8", name.p);
-}
 
 static Status read_owner(Ddl *d, Str name, Oid *out)
 {
@@ -98,9 +85,6 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
     if (str_eq(name, STR_LIT("template"))) {
         out->template_name = is_default ? (Str){0} : text;
         return ST_OK;
-    }
-    if (str_eq(name, STR_LIT("encoding"))) {
-        return is_default ? ST_OK : check_encoding(d, text);
     }
     if (locale_option(&out->locale, name) != NULL) {
         *locale_option(&out->locale, name) = is_default ? (Str){0} : text;
@@ -387,6 +371,7 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     bool is_deferred = false;
     TRY(session_prevent_block(d->s, "CREATE DATABASE"));
     TRY(read_options(d, &q->options, true, &o));
+    TRY(check_shared_name(d, q->name));
     TRY(may_create_databases(d, "permission denied to create database"));
     TRY(ddl_may_give_to(d, o.owner));
     TRY(find_template(d, o.template_name, &from));
@@ -489,6 +474,7 @@ STATUS database_rename(Ddl *d, Str old_name, Str new_name)
     CatObject o, other;
     TRY(open_database(d, old_name, &o));
     TRY(may_create_databases(d, "permission denied to rename database"));
+    TRY(check_shared_name(d, new_name));
     TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, new_name, &other));
     if (other.oid != 0) {
         return ddl_fail(d, -1, ST_DUPLICATE_DATABASE, "database \"%s\" already exists", new_name.p);

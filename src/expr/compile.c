@@ -12,6 +12,7 @@
 #include "expr/eval_int.h"
 #include "types/earlier_results.h"
 #include "types/fused.h"
+#include "types/text/collator.h"
 #include "types/user_fn.h"
 
 enum { NO_STEP = UINT32_MAX };
@@ -197,7 +198,8 @@ static bool calls(const Expr *e, const char *source)
 static bool is_octet_length(const Expr *e)
 {
     return e->nargs == 1 && e->type.oid == OID_INT4 && e->args[0]->type.phys == P_STR &&
-           (calls(e, "textoctetlen") || calls(e, "byteaoctetlen") || calls(e, "bpcharoctetlen"));
+           (calls(e, "byteaoctetlen") || ((calls(e, "textoctetlen") || calls(e, "bpcharoctetlen")) &&
+                                          collator_encoding(e->u.call->call.locale) == NULL));
 }
 
 static StepKind call_kind(const Expr *e)

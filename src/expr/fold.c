@@ -9,6 +9,7 @@
 #include "expr/expr_int.h"
 #include "os/thread.h"
 #include "types/array/array.h"
+#include "types/text/collator.h"
 
 typedef struct Fold {
     const SessionFacts *facts;
@@ -138,7 +139,13 @@ static bool is_ready(const Fold *f, const Expr *e)
 
 static Status evaluate(const Fold *f, const ExprBuilder *b, const Expr *e, const Expr **out)
 {
-    const SessionFacts *facts = f->facts != NULL ? f->facts : &session_facts_default;
+    const SessionFacts *facts = f->facts;
+    SessionFacts usual;
+    if (facts == NULL) { /* Even an immutable function may depend on the encoding of its database. */
+        usual = session_facts_default;
+        usual.database_encoding = e->kind == EXPR_CALL ? collator_encoding(e->u.call->call.locale) : NULL;
+        facts = &usual;
+    }
     const ExprValue *value;
     bool failed;
     Status st = expr_evaluate(b, facts, e, &failed, &value);

@@ -267,7 +267,8 @@ int rdb_bind_text(rdb_stmt *stmt, int parameter, const char *text, ptrdiff_t len
         return RDB_ERROR;
     }
     bool plain = (p->type.oid == OID_TEXT || p->type.oid == OID_VARCHAR) && len <= VALUE_BYTES_MAX &&
-                 memchr(text, '\0', len) == NULL && utf8_valid(text, len, NULL);
+                 memchr(text, '\0', len) == NULL && utf8_valid(text, len, NULL) &&
+                 session_facts(stmt->conn->session)->database_encoding == NULL;
     if (!plain) { /* also to say what is wrong with it */
         return read_value(stmt, p, text, len, false);
     }

@@ -1,6 +1,7 @@
 /*
  * logical/decoder.c: drives an output plugin from a reader of the event store, and checks rights (see decoder.h).
  */
+#include "base/text/byte_encoding.h"
 #include "base/try.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/values.h"
@@ -99,6 +100,11 @@ Status decoder_emit(Decoder *d, Lsn lsn)
 {
     if (d->message.failed) {
         return ctx_nomem(d->cx, d->message.len);
+    }
+    const ByteEncoding *encoding = d->fx.facts->database_encoding;
+    if (UNLIKELY(encoding != NULL) &&
+        d->plugin != &PGOUTPUT_PLUGIN) { /* That one converts each field for its client. */
+        d->message.len = byte_encoding_encode(encoding, strbuf_str(&d->message), d->message.p);
     }
     d->counts.bytes += d->message.len;
     const DecodedMessage message = {lsn.v != 0 ? lsn : d->change_lsn, lsn.v == 0, d->commit, strbuf_str(&d->message)};

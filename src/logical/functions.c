@@ -13,6 +13,7 @@
 #include "logical/decoder.h"
 #include "logical/message_spool.h"
 #include "types/array/array.h"
+#include "types/text/database_bytes.h"
 
 Status logical_caller(FnCtx *fx, Session **out_session)
 {
@@ -100,19 +101,31 @@ typedef struct Reading {
     int64_t rows, rows_wanted; /* it stops at the first commit after so many; 0 = all */
 } Reading;
 
-static Status add_message(void *arg, const DecodedMessage *m)
+static Status spool_message(Reading *r, const DecodedMessage *m)
 {
-    Reading *r = arg;
-    if (m->data.len > VALUE_BYTES_MAX) {
+    Str data = m->data;
+    if (!r->as_bytes) {
+        TRY(text_from_database_bytes(r->fx->cx, fn_encoding(r->fx), r->fx->cx->arena, &data));
+    }
+    if (data.len > VALUE_BYTES_MAX) {
         return err_set(r->fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "too much output for sql interface");
     }
-    if (!r->as_bytes && (!utf8_valid(m->data.p, m->data.len, NULL) || memchr(m->data.p, '\0', m->data.len) != NULL)) {
+    if (!r->as_bytes && (!utf8_valid(data.p, data.len, NULL) || memchr(data.p, '\0', data.len) != NULL)) {
         (void)err_set(r->fx->cx->err, ST_CHARACTER_NOT_IN_REPERTOIRE, "a logical message is not valid text");
         err_hint(r->fx->cx->err, "Read it with pg_logical_slot_get_binary_changes.");
         return ST_CHARACTER_NOT_IN_REPERTOIRE;
     }
     r->rows++;
-    return message_spool_add(r->fx->cx, r->spool, &(SpooledMessage){m->lsn, (uint32_t)m->commit->xid.v, m->data});
+    return message_spool_add(r->fx->cx, r->spool, &(SpooledMessage){m->lsn, (uint32_t)m->commit->xid.v, data});
+}
+
+static Status add_message(void *arg, const DecodedMessage *m)
+{
+    Reading *r = arg;
+    const ArenaMark mark = arena_mark(r->fx->cx->arena);
+    const Status st = spool_message(r, m);
+    arena_rewind(r->fx->cx->arena, mark);
+    return st;
 }
 
 static Status read_options(Ctx *cx, const StrView *array, DecoderRequest *out)
@@ -337,9 +350,13 @@ static Status admit_message(Session *s, size_t bytes)
 
 static Status emit_one(FnCtx *fx, const Vector *const *args, uint32_t row, void *out_value)
 {
-    const Str prefix = strview_str(vec_at(args[1], row)), content = strview_str(vec_at(args[2], row));
+    const Str prefix = strview_str(vec_at(args[1], row));
+    Str content = strview_str(vec_at(args[2], row));
     Session *s = NULL;
     TRY(logical_caller(fx, &s));
+    if (fx->call->args[2].oid != OID_BYTEA) {
+        TRY(text_to_database_bytes(fx->cx, fn_encoding(fx), fx->arena, &content));
+    }
     TRY(admit_message(s, prefix.len + content.len));
     return session_emit_message(s, bool_at(vec_at(args[0], row)), prefix, content, out_value);
 }

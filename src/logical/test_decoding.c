@@ -5,6 +5,7 @@
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "logical/plugin.h"
+#include "types/text/database_bytes.h"
 
 typedef struct TestDecoding {
     bool xids, timestamp, skips_empty;
@@ -243,10 +244,12 @@ static Status table_truncated(Decoder *d, const FeedChange *change)
 static Status message(Decoder *d, const FeedChange *change)
 {
     const bool transactional = change_is_transactional(change);
+    Str content = change->content;
     TRY(transactional ? begin(d) : ST_OK);
+    TRY(text_from_database_bytes(d->cx, fn_encoding(&d->fx), d->cx->arena, &content));
     strbuf_printf(&d->message, "message: transactional: %d prefix: %.*s, sz: %zu content:", transactional,
                   (int)change->prefix.len, change->prefix.p, change->content.len);
-    strbuf_append(&d->message, change->content.p, change->content.len);
+    strbuf_append(&d->message, content.p, content.len);
     return decoder_emit(d, transactional ? change->lsn : d->commit->position);
 }
 

@@ -10,6 +10,7 @@
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "types/json/json.h"
+#include "types/text/database_bytes.h"
 
 typedef struct Wal2Json {
     Wal2JsonOptions options;
@@ -439,10 +440,12 @@ static Status message(Decoder *d, const FeedChange *change)
     if (!wal2json_wants_prefix(&w->options, prefix)) {
         return ST_OK;
     }
+    Str content = change->content;
+    TRY(text_from_database_bytes(d->cx, fn_encoding(&d->fx), d->cx->arena, &content));
     TRY(open_change(d, FEED_MESSAGE, lsn));
     strbuf_puts(member(d, "transactional"), change_is_transactional(change) ? "true" : "false");
     json_put_string(change->prefix, member(d, "prefix"));
-    json_put_string(change->content, member(d, "content"));
+    json_put_string(content, member(d, "content"));
     return close_change(d, lsn);
 }
 

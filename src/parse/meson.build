@@ -2,6 +2,7 @@ parse_deps = [pg_query_dep]
 parse_sources = files(
   'ast.c',
   'bridge.c',
+  'byte_escapes.c',
   'connection_secrets.c',
   'convert.c',
   'convert_enums.c',

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/try.h"
+#include "parse/byte_escapes.h"
 #include "parse/deallocate.h"
 #include "parse/parse_int.h"
 #include "parse/scan.h"
@@ -205,23 +207,35 @@ static Status explain_syntax_error(Ctx *cx, const char *text, size_t len)
     return st;
 }
 
-static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len, AstStmtList **out)
+static Status run_checked(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
+                          AstStmtList **out)
 {
-    Status st = check_text(cx, text, len);
-    if (st != ST_OK) {
-        return st;
-    }
     TextMeasure m = measure(text, len);
     if (m.too_complex) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    st = run_measured(env, cx, mode, (Str){text, len}, &m, out);
+    Status st = run_measured(env, cx, mode, (Str){text, len}, &m, out);
     if (UNLIKELY(st == ST_SYNTAX_ERROR) && mode == BRIDGE_STATEMENTS) {
         st = explain_syntax_error(cx, text, len);
     }
     if (env != NULL && env->notice != NULL && may_have_long_ident(text, len)) {
         Status reported = report_truncated(env, cx, text, len, notices_until(cx, st, text, len));
         st = st == ST_OK ? reported : st;
+    }
+    return st;
+}
+
+static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len, AstStmtList **out)
+{
+    Str read = {text, len};
+    TRY(check_text(cx, text, len));
+    if (UNLIKELY(env != NULL && env->encoding != NULL)) {
+        TRY(byte_escapes_resolve(cx, env->encoding, &read));
+    }
+    const Status st = run_checked(env, cx, mode, read.p, len, out);
+    if (st != ST_OK && read.p != text && cx->err->position > 0) { /* The two texts have the same byte offsets. */
+        const size_t offset = utf8_prefix_bytes(read.p, len, (size_t)cx->err->position - 1);
+        cx->err->position = parse_position(text, len, (int32_t)offset);
     }
     return st;
 }

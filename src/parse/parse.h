@@ -32,6 +32,8 @@ typedef struct ParseEnv {
     void *owner;
     /* The text is one that we stored: its types may be named by OID (AstTypeName.stored). Never set for what a client wrote. */
     bool stored;
+    /* Of the database; NULL = UTF8. It decides what escapes mean, and which characters the text may have (22P05). */
+    const struct ByteEncoding *encoding;
 } ParseEnv;
 extern const ParseEnv parse_stored; /* for stored text */
 

@@ -167,6 +167,13 @@ static Status put_converted(Reply *r, FnCtx *fx, StrBuf *text, const ValueType *
         st = converter_from_utf8(fx->facts->client_converter, fx->cx, strbuf_str(text), &converted);
         out = &converted;
     }
+    if (st == ST_CHARACTER_NOT_IN_REPERTOIRE && t->oid == OID_NAME &&
+        byte_encoding_id(fx->facts->database_encoding) == ENC_SQL_ASCII &&
+        fx->facts->client_converter->encoding == ENC_UTF8) { /* The name of a role or a database has characters. */
+        err_clear(fx->cx->err);
+        st = ST_OK;
+        out = text;
+    }
     if (st == ST_OK) {
         put_buffer(r, out);
     }

@@ -102,7 +102,8 @@ static Status parse_token(PlParser *p, AstNode **out_node)
 {
     const Str token = pl_token_text(&p->at);
     const char *text = arena_strndup(p->arena, token.p, token.len);
-    return text != NULL ? parse_expr(NULL, &p->s->cx, text, token.len, out_node) : ctx_nomem(&p->s->cx, token.len);
+    const ParseEnv env = {.encoding = p->s->facts.database_encoding};
+    return text != NULL ? parse_expr(&env, &p->s->cx, text, token.len, out_node) : ctx_nomem(&p->s->cx, token.len);
 }
 
 Status pl_take_name(PlParser *p, const char **out_name)
@@ -189,7 +190,8 @@ static Status check_syntax(PlParser *p, Str text)
 {
     AstStmtList *statements = NULL;
     const ArenaMark mark = arena_mark(p->arena);
-    const Status st = parse_sql(NULL, &p->s->cx, text.p, text.len, &statements);
+    const ParseEnv env = {.encoding = p->s->facts.database_encoding};
+    const Status st = parse_sql(&env, &p->s->cx, text.p, text.len, &statements);
     arena_rewind(p->arena, mark);
     return st;
 }

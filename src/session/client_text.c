@@ -16,13 +16,14 @@ void client_encoding_from_settings(Session *s)
     Encoding encoding = ENC_UTF8;
     client->settings_serial = settings_serial(s->settings);
     if (!s->own->options.converts_text ||
-        str_eq(name, str_from(encoding_name(current != NULL ? current->encoding : ENC_UTF8)))) {
+        (s->facts.database_encoding == (current != NULL ? current->database : NULL) &&
+         str_eq(name, str_from(encoding_name(current != NULL ? current->encoding : ENC_UTF8))))) {
         return;
     }
     converter_done(&client->converter);
     s->facts.client_converter = NULL;
-    if (encoding_find(name, &encoding) && encoding_needs_conversion(encoding)) {
-        converter_init(&client->converter, encoding, &s->budget);
+    if (encoding_find(name, &encoding) &&
+        converter_init_for(&client->converter, encoding, s->facts.database_encoding, &s->budget)) {
         s->facts.client_converter = &client->converter;
     }
 }
@@ -46,6 +47,19 @@ Converter *session_converter(Session *s)
         client_encoding_from_settings(s);
     }
     return s->facts.client_converter;
+}
+
+Status session_use_database_encoding(Session *s)
+{
+    const ByteEncoding *encoding = s->facts.database_encoding;
+    if (encoding == NULL) {
+        return ST_OK;
+    }
+    s->own->options.converts_text = true;
+    TRY(setting_set(s->settings, STR_LIT("client_encoding"), str_from(encoding_name(byte_encoding_id(encoding))),
+                    SETTING_CONNECT, true, &s->error));
+    client_encoding_from_settings(s);
+    return ST_OK;
 }
 
 /* ---- texts ---- */

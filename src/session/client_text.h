@@ -21,6 +21,12 @@
 Converter *session_converter(Session *s);
 
 /*
+ * Makes the caller of a worker's session a client that converts, and whose encoding is the database's. It changes
+ * nothing in a UTF8 database.
+ */
+STATUS session_use_database_encoding(Session *s);
+
+/*
  * Converts *io_text from the client's encoding to a zero-terminated UTF-8 text in cx->arena. Fails with 22021 or 22P05.
  */
 STATUS client_text_in(Converter *c, Ctx *cx, Str *io_text);

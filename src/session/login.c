@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/objects/collation.h"
 #include "catalog/rights/role_rights.h"
 #include "session/cluster/carry.h"
 #include "session/core.h"
@@ -21,6 +22,25 @@ static Status may_replicate(Session *s, const CatObject *role)
                ? ST_OK
                : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
                          "must be superuser or replication role to start walsender");
+}
+
+/* As in PostgreSQL, a client has the database's encoding unless some setting names another. */
+static Status adopt_encoding(Session *s, Oid database)
+{
+    CatRow row;
+    const HeapValue key = cat_oid(database);
+    TRY(cat_find_one(&s->cx, &s->view, pg_database_oid_index, &key, 1, &row));
+    s->facts.database_encoding = row.values != NULL ? catalog_database_spec(row.values).encoding : NULL;
+    if (s->facts.database_encoding == NULL) {
+        return ST_OK;
+    }
+    const Str name = str_from(encoding_name(byte_encoding_id(s->facts.database_encoding)));
+    TRY(setting_put(s->settings, SETTING_server_encoding, name, &s->error));
+    const bool is_named = server_setting_source(s->engine->settings, SETTING_client_encoding) != SETTING_FROM_DEFAULT;
+    if (is_named || !s->own->options.converts_text) {
+        return ST_OK;
+    }
+    return setting_set(s->settings, STR_LIT("client_encoding"), name, SETTING_EVERYWHERE, true, &s->error);
 }
 
 /* Who and where, read through a view of the shared catalogs. */
@@ -43,6 +63,7 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     s->superuser = s->own->login.is_superuser = role.superuser;
     *out_database = database.oid;
     TRY(facts_know_role(s, &role));
+    TRY(adopt_encoding(s, database.oid));
     TRY(o->carried.len == 0 ? s->engine->ddl->apply_stored_settings(s, database.oid, role.oid) : ST_OK);
     return setting_put(s->settings, SETTING_session_authorization, str_from(role.name), &s->error);
 }

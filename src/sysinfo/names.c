@@ -6,6 +6,7 @@
 #include "base/text/encoding_name.h"
 #include "catalog/type_text.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/text/database_bytes.h"
 
 /* ---- types ---- */
 
@@ -103,7 +104,7 @@ SYS_FN(encoding_max_length)
 
 SYS_FN(database_encoding)
 {
-    strbuf_puts(&r->text, "UTF8");
+    strbuf_puts(&r->text, encoding_name(byte_encoding_id(fn_encoding(r->fx))));
     return ST_OK;
 }
 

@@ -89,6 +89,7 @@ typedef struct SessionFacts {
     const NameHooks *names;
     const struct TsLookup *search;      /* users' objects of text search (search/config.h); NULL = there are none */
     struct Converter *client_converter; /* for the texts of type_recv and type_send; NULL = the client uses UTF-8 */
+    const struct ByteEncoding *database_encoding; /* NULL = UTF8; kernels ask fn_encoding (text/database_bytes.h) */
     void *session;                      /* for functions of modules above (sysinfo/sysinfo.h); NULL = none */
 } SessionFacts;
 extern const SessionFacts session_facts_default; /* UTC, ISO, MDY, postgres, hex, 1 */

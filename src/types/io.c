@@ -6,10 +6,12 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "types/array/array.h"
 #include "types/enum.h"
 #include "types/ops.h"
 #include "types/array/record.h"
+#include "types/text/database_bytes.h"
 #include "types/text/encoding.h"
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
@@ -115,6 +117,9 @@ static Status bytea_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, voi
     if (bytes == NULL) {
         return ctx_nomem(fx->cx, most);
     }
+    if (!hex) {
+        TRY(text_to_database_bytes(fx->cx, fn_encoding(fx), heap, &text));
+    }
     Status st = hex ? bytea_hex(fx, text, bytes, &n) : bytea_escaped(fx, text, bytes, &n);
     if (st == ST_OK) {
         *(StrView *)out_value = strview_make(bytes, (uint32_t)n);
@@ -154,6 +159,13 @@ static Status bytea_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf
 }
 
 /* ---- strings ---- */
+
+static Status char_in(FnCtx *fx, Str text, uint8_t *out_value)
+{
+    TRY(text_to_database_bytes(fx->cx, fn_encoding(fx), fx->arena, &text));
+    *out_value = char_value(text);
+    return ST_OK;
+}
 
 static Status text_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out_value)
 {
@@ -510,9 +522,12 @@ static Status int_in(FnCtx *fx, const ValueType *t, Str text, void *out)
 Status type_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
 {
     Error *err = fx->cx->err;
+    if (UNLIKELY(fn_encoding(fx) != NULL)) {
+        TRY(byte_encoding_check(fn_encoding(fx), text, err));
+    }
     switch (t->oid) {
     case OID_BOOL: return bool_in(fx, text, out);
-    case OID_CHAR: *(uint8_t *)out = char_value(text); return ST_OK;
+    case OID_CHAR: return char_in(fx, text, out);
     case OID_INT2:
     case OID_INT4:
     case OID_INT8: return int_in(fx, t, text, out);

@@ -10,7 +10,7 @@
 /* A deterministic collation of ICU has the text behind its sort key. */
 static uint8_t zeros_of_text(const Collator *c)
 {
-    return c != NULL && c->glibc == NULL && c->deterministic ? 2 : 1;
+    return collator_sorts_by_icu(c) && c->deterministic ? 2 : 1;
 }
 
 KeyExtent type_key_extent(const ValueType *t)

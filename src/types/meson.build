@@ -141,6 +141,7 @@ types_sources = files(
   'text/collator.c',
   'text/collator_order.c',
   'text/glibc_order.c',
+  'text/database_bytes.c',
   'text/encoding.c',
   'text/encoding_fn.c',
   'text/format.c',

@@ -11,6 +11,7 @@
 #include "types/array/array.h"
 #include "types/kernels.h"
 #include "types/text/collator.h"
+#include "types/text/database_bytes.h"
 
 enum { OID_MACADDR_6 = 829, OID_MACADDR_8 = 774 };
 
@@ -105,6 +106,9 @@ static Status hash_text(FnCtx *fx, uint64_t seed, const ValueType *t, Str text, 
     while (t->oid == OID_BPCHAR && text.len > 0 && text.p[text.len - 1] == ' ') {
         text.len--;
     }
+    if (t->oid != OID_BYTEA) {
+        TRY(text_to_database_bytes(fx->cx, fn_encoding(fx), fx->arena, &text));
+    }
     return hash_bytes(fx, seed, text.p, text.len, out);
 }
 
@@ -179,7 +183,8 @@ void portable_hash_combine(uint64_t hash, uint64_t *io_hash)
 
 Status portable_hash_add(Ctx *cx, const ValueType *t, const void *value, uint64_t *io_hash)
 {
-    FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = &session_facts_default};
+    const SessionFacts facts = {.database_encoding = collator_encoding(t->collator)}; /* No other fact counts. */
+    FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = &facts};
     const ArenaMark mark = arena_mark(cx->arena);
     uint64_t hash = 0;
     const Status st = hash_value(&fx, PARTITION_SEED, t, value, &hash);

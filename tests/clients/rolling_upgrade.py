@@ -296,6 +296,10 @@ TRIALS = {
             SELECT count(*) = (SELECT count(*) FROM {0}.unit) AND (current_setting('compatibility_level', true) < '0.6')
                 IS NOT FALSE FROM {0}.unit WHERE substring(name, '\w+') = 'm²'""",
         "CREATE DATABASE {0}_classes COLLATION_VERSION 'classes and order of glibc 2.36'", None),
+    "SINGLE_BYTE_DATABASES": Trial(
+        "CREATE TABLE {0}.word (name text); INSERT INTO {0}.word VALUES ('é')",
+        "SELECT octet_length(name) = 2 FROM {0}.word",
+        "CREATE DATABASE {0}_latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0", "55000"),
     "CONTENT_STATISTICS": Trial(
         """CREATE TABLE {0}.tagged (id int, tags int[], span int4range) {1};
            CREATE INDEX by_rest ON {0}.tagged ((id % 4));

@@ -27,6 +27,7 @@ wire_scripts = [
   'test_definitions_in_use',
   'test_descriptors',
   'test_empty_tables',
+  'test_database_encodings',
   'test_encodings',
   'test_encryption',
   'test_event_limit',

@@ -129,7 +129,7 @@ def a_dump_with_icus_order_restores_at_level_0_4() -> None:
 
 
 def bad_locales_are_refused() -> None:
-    for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.ISO-8859-1'", "42809"),
+    for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.KOI8-R'", "42809"),
                            ("icu_locale 'en'", "42P17"),
                            ("locale_provider icu", "22023"), ("template libc locale 'C'", "22023")):
         expect(admin, f"create database refused {options}", state)

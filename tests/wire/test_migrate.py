@@ -313,8 +313,8 @@ def check_analyzes_the_applications_statements():
 
 def offline_changes_nothing_in_the_source():
     x = Move("create table t (id serial, v text); insert into t (v) values ('é')",
-             "encoding 'LATIN1' template template0")
-    assert "LATIN1" in findings(x.run("start", "--offline"), "warning")["DATABASE"]
+             "encoding 'LATIN2' template template0")
+    assert "LATIN2" in findings(x.run("start", "--offline"), "warning")["DATABASE"]
     assert x.traces() == [] and value(x.there, "select relreplident from pg_class where relname = 't'") == "d"
     x.there.query("update t set v = 'late'")
     x.run("finish", ok=False)

@@ -471,7 +471,7 @@ def new_tables_are_followed_and_one_is_copied_again():
 
 
 def a_record_of_an_earlier_release_is_finished():
-    x = Move("create table t as select 1 as a", "encoding 'LATIN1' template template0")
+    x = Move("create table t as select 1 as a", "encoding 'LATIN2' template template0")
     x.run("start")
     here = x.here(client_encoding="UTF8")
     version = value(x.there, "select attrelid || ' ' || sum(xmin::text::int8) from pg_attribute"

@@ -68,7 +68,8 @@ static Status parse_body(Binder *b, const HeapValue *row, Body *io)
     if (text.p == NULL) {
         return ctx_nomem(b->cx, source.len);
     }
-    const Status st = parse_sql(io->is_stored ? &parse_stored : NULL, b->cx, text.p, text.len, &list);
+    const ParseEnv written = {.encoding = b->c.facts != NULL ? b->c.facts->database_encoding : NULL};
+    const Status st = parse_sql(io->is_stored ? &parse_stored : &written, b->cx, text.p, text.len, &list);
     if (st == ST_SYNTAX_ERROR) { /* the call reports it, with its context */
         err_clear(b->cx->err);
         return ST_OK;

@@ -9,6 +9,7 @@
 #include "bind/stored/named_value.h"
 #include "bind/stored/partition.h"
 #include "catalog/index_text.h"
+#include "catalog/objects/collation.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/upgrade/features.h"
 #include "expr/deparse.h"
@@ -640,7 +641,9 @@ Status bind_index_texts(void *arg, Ctx *cx, CatView *v, const CatRelation *rel, 
     Binder b;
     Frame frame = {0};
     BindCatalog catalog = bind_catalog(v);
-    BindEnv env = {.catalog = &catalog, .registry = e->registry, .facts = e->facts};
+    SessionFacts facts = *e->facts;
+    facts.database_encoding = catalog_encoding(v);
+    BindEnv env = {.catalog = &catalog, .registry = e->registry, .facts = &facts};
     binder_init(&b, cx, &env, &frame);
     b.in_index = true;
     b.author = (Author){.is_stored = true};

@@ -31,6 +31,11 @@ bool catalog_has_postgres_regex(const CatView *v)
     return v->db != NULL && v->db->has_postgres_regex;
 }
 
+const ByteEncoding *catalog_encoding(const CatView *v)
+{
+    return v->db != NULL ? collator_encoding(v->db->collator) : NULL;
+}
+
 CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row)
 {
     return (CollatorSpec){.provider = (char)row[pg_collation_collprovider].u8,
@@ -39,7 +44,8 @@ CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row)
                           .ctype = text_or_empty(&row[pg_collation_collctype]),
                           .icu_locale = text_or_empty(&row[pg_collation_colliculocale]),
                           .sorts_as_glibc = catalog_sorts_as_glibc(v),
-                          .has_postgres_regex = catalog_has_postgres_regex(v)};
+                          .has_postgres_regex = catalog_has_postgres_regex(v),
+                          .encoding = catalog_encoding(v)};
 }
 
 CollatorSpec catalog_database_spec(const HeapValue *row)
@@ -51,7 +57,8 @@ CollatorSpec catalog_database_spec(const HeapValue *row)
                           .ctype = text_or_empty(&row[pg_database_datctype]),
                           .icu_locale = text_or_empty(&row[pg_database_daticulocale]),
                           .sorts_as_glibc = has_mark(version, STR_LIT(GLIBC_MARK)),
-                          .has_postgres_regex = has_mark(version, STR_LIT(GLIBC_CLASSES_MARK))};
+                          .has_postgres_regex = has_mark(version, STR_LIT(GLIBC_CLASSES_MARK)),
+                          .encoding = byte_encoding((Encoding)row[pg_database_encoding].u32)};
 }
 
 Status catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, const Collator **out_collator)
@@ -95,11 +102,13 @@ static Status load_collator(Ctx *cx, CatView *v, Oid collation, const Collator *
 Status catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out_collator)
 {
     Catalog *c = v->catalog;
-    if (collation == 0 || collation == COLLATION_C || collation == COLLATION_DEFAULT) {
+    const ByteEncoding *encoding = catalog_encoding(v);
+    if (collation == 0 || (collation == COLLATION_C && encoding == NULL) || collation == COLLATION_DEFAULT) {
         *out_collator = collation == COLLATION_DEFAULT && v->db != NULL ? v->db->collator : NULL;
         return ST_OK;
     }
-    const uint64_t flags = (uint64_t)catalog_has_postgres_regex(v) << 1 | catalog_sorts_as_glibc(v);
+    const uint64_t flags = (uint64_t)byte_encoding_id(encoding) << 2 | (uint64_t)catalog_has_postgres_regex(v) << 1 |
+                           catalog_sorts_as_glibc(v);
     const uint64_t key = flags << 32 | collation;
     uint64_t known = 0;
     mutex_lock(&c->databases_mutex);

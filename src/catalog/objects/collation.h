@@ -24,11 +24,11 @@
 #define GLIBC_MARK "glibc " GLIBC_ORDER_VERSION
 #define GLIBC_CLASSES_MARK "classes and order of " GLIBC_MARK
 
-enum { CLASS_COLLATION = 3456, COLLATION_ANY_ENCODING = -1, COLLATION_UTF8 = 6 };
+enum { CLASS_COLLATION = 3456, COLLATION_ANY_ENCODING = -1 };
 
 /*
- * Returns the collator of a collation, or NULL for OID 0 and for the locale C. COLLATION_DEFAULT is the locale of the
- * view's database. Fails with 42704 (undefined_object) if there is no such collation.
+ * Returns the collator of a collation, or NULL for OID 0 and for the locale C in UTF8. COLLATION_DEFAULT is the
+ * locale of the view's database. Fails with 42704 (undefined_object) if there is no such collation.
  */
 STATUS catalog_collator(Ctx *cx, CatView *v, Oid collation, const Collator **out_collator);
 /* Opens the collator for a definition, which need not be in the catalog. Fails as collator_open does. */
@@ -37,6 +37,8 @@ STATUS catalog_open_collator(Ctx *cx, Catalog *c, const CollatorSpec *spec, cons
 CollatorSpec catalog_collation_spec(const CatView *v, const HeapValue *row);
 /* Returns the collator definition in a row of pg_database. Its strings point into the row. */
 CollatorSpec catalog_database_spec(const HeapValue *row);
+/* Returns the encoding of the view's database, or NULL for UTF8. */
+const ByteEncoding *catalog_encoding(const CatView *v);
 /* Returns whether the libc locales of the view's database sort as glibc does, rather than by ICU. */
 bool catalog_sorts_as_glibc(const CatView *v);
 /* Returns whether regular expressions in the view's database have PostgreSQL's character classes and rules. */

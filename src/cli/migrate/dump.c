@@ -125,10 +125,10 @@ Status script_of_pg_dump(Migration *m, const Address *address, const ClientRows 
     TRY(start_child(
         m,
         sql_format(arena,
-                   "%s; exec %s --schema-only --no-tablespaces --no-subscriptions --no-password --encoding=UTF8"
+                   "%s; exec %s --schema-only --no-tablespaces --no-subscriptions --no-password --encoding=%s"
                    " --exclude-schema=rustdb_migrate --lock-wait-timeout=%s --dbname=%s",
-                   environment_for(m, address), m->pg_dump, arena_printf(arena, "%d", address->wait_s * 1000),
-                   shell_word(arena, text)),
+                   environment_for(m, address), m->pg_dump, source_has_any_bytes(m) ? "SQL_ASCII" : "UTF8",
+                   arena_printf(arena, "%d", address->wait_s * 1000), shell_word(arena, text)),
         &child));
     const Status st = script_read(m, child.stream, ignored, io_script);
     const int status = child_end(&child);

@@ -153,6 +153,17 @@ const char OWN_SETTINGS[] =
     " WHERE is_known IS NULL AND name LIKE '%.%' OR name IN ('search_path', 'timezone', 'datestyle', 'intervalstyle',"
     " 'extra_float_digits', 'bytea_output', 'xmlbinary', 'default_text_search_config');";
 
+/* The text of a SQL_ASCII database need not be UTF-8, and passes as it is. */
+static Status note_encoding(Endpoint *c)
+{
+    ClientRows name;
+    TRY(ASK(c, &name, "SHOW server_encoding"));
+    if (!encoding_find(str_from(rows_text(&name, 0, 0)), &c->encoding)) {
+        c->encoding = ENC_UTF8;
+    }
+    return c->encoding == ENC_SQL_ASCII ? RUN(c, "SET client_encoding = SQL_ASCII") : ST_OK;
+}
+
 /*
  * Both sides must write a value alike, whatever their settings. A policy must fail rather than hide rows. In the source
  * no commit holds its locks while it waits for a standby, and the planner evaluates no check (M8).
@@ -160,6 +171,7 @@ const char OWN_SETTINGS[] =
 static Status set_up(Endpoint *c, EndpointKind kind)
 {
     TRY(endpoint_outcome(c, client_set_up_transfer(c->client, c->err)));
+    TRY(note_encoding(c));
     TRY(RUN(c,
             "SET timezone = 'UTC'; SET bytea_output = hex; SET xmloption = content; SET array_nulls = on;"
             " SET standard_conforming_strings = on; SET quote_all_identifiers = off; SET row_security = off;"

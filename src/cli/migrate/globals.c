@@ -52,7 +52,8 @@ static const char OF_SERVER[] =
     " UNION ALL SELECT 0, 0, true, name, setting FROM usual"
     " WHERE source IN ('configuration file', 'command line', 'environment variable') AND " FOR_CLIENTS
     " UNION ALL SELECT 0, 0, true, 'client_encoding', getdatabaseencoding() WHERE getdatabaseencoding() NOT IN"
-    " ('UTF8', 'SQL_ASCII') UNION ALL SELECT 3, 0, true, 'postgres_version', version FROM given";
+    " ('UTF8', 'SQL_ASCII', (SELECT target_encoding FROM given))"
+    " UNION ALL SELECT 3, 0, true, 'postgres_version', version FROM given";
 
 /* pg_settings lacks an application's own settings, such as app.region. */
 static const char OF_FILES[] =
@@ -84,15 +85,22 @@ static const char COPIED_ROLES_AND_MEMBERS[] =
     " UNION SELECT unnest(ARRAY[r.oid, member]) FROM rustdb_migrate.entries JOIN pg_roles r ON object = 'ROLE ' ||"
     " rolname LEFT JOIN pg_auth_members ON roleid = r.oid WHERE outcome = 'done'";
 
+static Encoding target_encoding(const Migration *m)
+{
+    return m->target.client != NULL ? m->target.encoding : ENC_UTF8;
+}
+
 static Status add_entries(Migration *m, Endpoint *c, const char *query, Script *io_script)
 {
     ClientRows roles, rows;
     TRY(ASK(&m->source, &roles, "SELECT array_agg(rolname) FROM pg_roles"));
     TRY(ASK(c, &rows,
-            "WITH given (target, version) AS (SELECT %L::text, %L::text), moved AS (SELECT oid FROM pg_roles"
+            "WITH given (target, version, target_encoding) AS (SELECT %L::text, %L::text, %L::text),"
+            " moved AS (SELECT oid FROM pg_roles"
             " JOIN unnest(%L::name[]) r (rolname) USING (rolname) %s) %s",
-            m->to.info.v[CONN_DATABASE], arena_printf(&m->arena, "%d", m->to.postgres_version), rows_text(&roles, 0, 0),
-            c == &m->target ? COPIED_ROLES_AND_MEMBERS : "", query));
+            m->to.info.v[CONN_DATABASE], arena_printf(&m->arena, "%d", m->to.postgres_version),
+            encoding_name(target_encoding(m)), rows_text(&roles, 0, 0), c == &m->target ? COPIED_ROLES_AND_MEMBERS : "",
+            query));
     for (size_t i = 0; i < rows.n; i++) {
         const Entry entry = {rows_text(&rows, i, 0), rows_text(&rows, i, 1), PHASE_BEFORE_ROWS, true};
         TRY(VEC_PUSH(io_script, entry) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
@@ -132,6 +140,12 @@ Status globals_list_settings(Migration *m, Endpoint *c, Script *io_script)
     ClientRows files, hidden;
     if (c != &m->source) {
         return add_entries(m, c, sql_format(&m->arena, QUERY, "", STORED, "", "", SETTINGS), io_script);
+    }
+    if (byte_encoding(c->encoding) != NULL && c->encoding != target_encoding(m)) {
+        report_finding(m->report, SEVERITY_WARNING, "DATABASE",
+                       sql_format(&m->arena, "its encoding is %s, and becomes %s", encoding_name(c->encoding),
+                                  encoding_name(target_encoding(m))),
+                       "Lengths in bytes change. Text that cannot be converted stops the copy.");
     }
     TRY(read_usual_settings(c, &usual));
     TRY(ASK(c, &files,

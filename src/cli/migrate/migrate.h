@@ -42,7 +42,8 @@ typedef struct Endpoint {
     bool is_target;
     Error *err;
     Budget budget;
-    Arena arena; /* of statements and results */
+    Arena arena;       /* of statements and results */
+    Encoding encoding; /* of its database. The session is in SQL_ASCII if the database is, and otherwise in UTF8. */
 } Endpoint;
 
 /*
@@ -304,6 +305,11 @@ STATUS open_source(Migration *m);
 STATUS open_target(Migration *m);
 /* Creates the target through another database of its server. */
 STATUS create_target(Migration *m, bool copies_locale);
+/* Returns whether the source is open and in SQL_ASCII, so that its texts need not be UTF-8. */
+static inline bool source_has_any_bytes(const Migration *m)
+{
+    return m->source.client != NULL && m->source.encoding == ENC_SQL_ASCII;
+}
 /* Waits for the other step that changes the migration, or ends that step. */
 STATUS state_lock(Migration *m, bool ends_other);
 /*

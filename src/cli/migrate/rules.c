@@ -78,7 +78,7 @@ static const Rule rules[] = {
      "Give it NOCREATEROLE on both sides, unless you trust it with the other roles."},
     {SEVERITY_WARNING, AT_FIRST,
      "SELECT 'DATABASE', 'its encoding is ' || pg_encoding_to_char(encoding) || ', and becomes UTF8'" THIS_DATABASE
-     " AND encoding <> 6",
+     " AND pg_encoding_to_char(encoding) NOT IN ('UTF8', 'SQL_ASCII', 'LATIN1', 'LATIN9', 'WIN1252')",
      "Clients keep it as their client_encoding. Lengths in bytes change. Text that cannot be converted stops the "
      "copy."},
     {SEVERITY_WARNING, AT_FIRST | WITH_LOCALES,

@@ -238,7 +238,8 @@ static Status take_statement(Reader *r, Str sql)
 static Status take_line(Reader *r, Str line)
 {
     Str sql;
-    if (memchr(line.p, '\0', line.len) != NULL || !utf8_valid(line.p, line.len, NULL)) {
+    const bool is_any_bytes = source_has_any_bytes(r->migration);
+    if (memchr(line.p, '\0', line.len) != NULL || (!is_any_bytes && !utf8_valid(line.p, line.len, NULL))) {
         return err_set(&r->migration->err, ST_FEATURE_NOT_SUPPORTED, "the dump is not plain SQL in UTF-8");
     }
     splitter_add(&r->splitter, line);

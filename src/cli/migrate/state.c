@@ -66,12 +66,27 @@ Status open_target(Migration *m)
     return m->is_lenient && m->given->wait == NULL ? wait_without_limit(m) : ST_OK;
 }
 
+/* Gives the option of CREATE DATABASE that keeps a single-byte encoding of the source, if there is one. */
+static Status choose_encoding(Migration *m, Endpoint *other, const char **out_option)
+{
+    ClientRows level;
+    if (m->source.client == NULL || byte_encoding(m->source.encoding) == NULL) {
+        return ST_OK;
+    }
+    TRY(ASK(other, &level, "SELECT " COMPATIBILITY_LEVEL_SQL));
+    if (level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_migrated_encodings)) {
+        *out_option = sql_format(&m->arena, "ENCODING %L", encoding_name(m->source.encoding));
+    }
+    return *out_option != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+}
+
 static Status create_database(Migration *m, Endpoint *other, bool copies_locale)
 {
     ClientRows locale = {0};
+    const char *encoding = "";
     if (copies_locale) {
         TRY(ASK(&m->source, &locale,
-                "SELECT format('TEMPLATE template0 LC_COLLATE %%L LC_CTYPE %%L', CASE provider WHEN 'b' THEN l"
+                "SELECT format('LC_COLLATE %%L LC_CTYPE %%L', CASE provider WHEN 'b' THEN l"
                 " ELSE datcollate END, CASE provider WHEN 'b' THEN l ELSE datctype END) || CASE provider"
                 " WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %%L', l) ELSE '' END"
                 " || coalesce(' ICU_RULES ' || quote_literal(to_jsonb(d) ->> 'daticurules'), '')"
@@ -80,7 +95,9 @@ static Status create_database(Migration *m, Endpoint *other, bool copies_locale)
                 " WHERE datname = current_database()"));
     }
     TRY(open_rustdb(m, other, "postgres"));
-    return RUN(other, "CREATE DATABASE %I %s", m->to.info.v[CONN_DATABASE], rows_text(&locale, 0, 0));
+    TRY(choose_encoding(m, other, &encoding));
+    return RUN(other, "CREATE DATABASE %I %s %s %s", m->to.info.v[CONN_DATABASE],
+               copies_locale || encoding[0] != '\0' ? "TEMPLATE template0" : "", rows_text(&locale, 0, 0), encoding);
 }
 
 Status create_target(Migration *m, bool copies_locale)

@@ -122,7 +122,8 @@ Status replay_connect(Replay *r, ReplaySession *s, unsigned side)
     }
     x->info.v[CONN_OPTIONS] = x->options.p;
     x->is_lost = false;
-    return open_client(r, &r->servers[side], &x->info, encoding.len > 0 ? encoding.p : NULL, &x->client);
+    const char *unnamed = s->startup.len > 0 ? "" : NULL; /* A recorded client has had the database's default. */
+    return open_client(r, &r->servers[side], &x->info, encoding.len > 0 ? encoding.p : unnamed, &x->client);
 }
 
 void replay_disconnect(ReplayExchange *x)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "session/client_text.h"
 #include "session/worker.h"
 
 enum { SEND_BYTES = 256 * 1024 };
@@ -251,8 +252,22 @@ static Status add_code(Copy *c)
     return ST_OK;
 }
 
+/* The rows of a database in a single-byte encoding travel in that encoding, so that SQL_ASCII keeps its bytes. */
+static Status agree_on_encoding(Copy *c)
+{
+    const ByteEncoding *encoding = session_facts(c->past)->database_encoding;
+    if (encoding == NULL) {
+        return ST_OK;
+    }
+    TRY(session_use_database_encoding(c->past));
+    TRY(run(c, sql_format(c->cx->arena, "SET client_encoding = %L", encoding_name(byte_encoding_id(encoding)))));
+    c->table->server->query_encoding = encoding;
+    return ST_OK;
+}
+
 static Status copy_table(Copy *c)
 {
+    TRY(agree_on_encoding(c));
     TRY(run(c, "BEGIN"));
     TRY(create(c));
     TRY(copy_rows(c));

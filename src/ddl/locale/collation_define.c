@@ -215,7 +215,8 @@ static Status add_row(Ddl *d, Oid schema, Str name, const CollatorSpec *spec, He
         [pg_collation_collowner] = cat_oid(d->v->role),
         [pg_collation_collprovider] = cat_char(spec->provider),
         [pg_collation_collisdeterministic] = cat_bool(spec->deterministic),
-        [pg_collation_collencoding] = cat_int4(icu ? COLLATION_ANY_ENCODING : COLLATION_UTF8),
+        [pg_collation_collencoding] =
+            cat_int4(icu ? COLLATION_ANY_ENCODING : (int32_t)byte_encoding_id(catalog_encoding(d->v))),
         [pg_collation_collcollate] = icu ? heap_null() : cat_str(spec->collate),
         [pg_collation_collctype] = icu ? heap_null() : cat_str(spec->ctype),
         [pg_collation_colliculocale] = icu ? cat_str(spec->icu_locale) : heap_null(),

@@ -1,22 +1,27 @@
 /*
- * ddl/locale/database_locale.c: the locale of a new database (see database_locale.h).
+ * ddl/locale/database_locale.c: the locale and the encoding of a new database (see database_locale.h).
  *
  * PostgreSQL allows another locale than the template's only with template0. Here any template without tables will do,
  * since only stored rows and index keys depend on the locale.
  */
 #include "ddl/locale/database_locale.h"
 
+#include <stdlib.h>
+
 #include "catalog/database_copy.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
 #include "settings/compatibility.h"
+#include "types/text/encoding.h"
 
 Str *locale_option(LocaleOptions *options, Str name)
 {
-    static const char *const names[] = {"locale",     "lc_collate",        "lc_ctype",       "locale_provider",
-                                        "icu_locale", "collation_version", "builtin_locale", "icu_rules"};
-    Str *const places[] = {&options->locale,     &options->collate, &options->ctype,          &options->provider,
-                           &options->icu_locale, &options->version, &options->builtin_locale, &options->icu_rules};
+    static const char *const names[] = {"locale",          "lc_collate", "lc_ctype",
+                                        "locale_provider", "icu_locale", "collation_version",
+                                        "builtin_locale",  "icu_rules",  "encoding"};
+    Str *const places[] = {&options->locale,         &options->collate,    &options->ctype,
+                           &options->provider,       &options->icu_locale, &options->version,
+                           &options->builtin_locale, &options->icu_rules,  &options->encoding};
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (str_eq(name, str_from(names[i]))) {
             return places[i];
@@ -32,7 +37,8 @@ static Str first_given(Str a, Str b, Str otherwise)
 
 static Status check_libc_locale(Ddl *d, Str name)
 {
-    return collator_serves_libc_locale(name)
+    Encoding codeset = ENC_UTF8;
+    return collator_libc_codeset(name, &codeset)
                ? ST_OK
                : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "invalid locale name: \"%.*s\"", (int)name.len, name.p);
 }
@@ -68,6 +74,90 @@ static Status apply_options(Ddl *d, const LocaleOptions *o, CollatorSpec *io_spe
                ? ST_OK
                : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "ICU locale must be specified");
 }
+
+/* ---- the encoding ---- */
+
+/* `text` is a name or a number. */
+static Status read_encoding(Ddl *d, Str text, const ByteEncoding **out_encoding)
+{
+    Encoding encoding = ENC_COUNT;
+    char *end = NULL;
+    const long number = strtol(text.p, &end, 10);
+    const bool is_number = end != text.p && *end == '\0';
+    if (is_number && number >= 0 && number < ENC_COUNT) {
+        encoding = (Encoding)number;
+    }
+    if ((!is_number && !encoding_find(text, &encoding)) || encoding == ENC_COUNT || encoding_embeds_ascii(encoding)) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s is not a valid encoding %s", text.p,
+                        is_number ? "code" : "name");
+    }
+    if (encoding != ENC_UTF8 && byte_encoding(encoding) == NULL) {
+        const Status st =
+            ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported", encoding_name(encoding));
+        err_hint(d->cx->err, "A database can be in UTF8, SQL_ASCII, LATIN1, LATIN9 or WIN1252.");
+        return st;
+    }
+    *out_encoding = byte_encoding(encoding);
+    return ST_OK;
+}
+
+/* C.UTF-8 is the default here, where PostgreSQL often has C. So it gives way if it only comes from the template. */
+static Status fit_locale(Ddl *d, Encoding encoding, const char *category, bool is_given, Str *io_name)
+{
+    Encoding codeset = ENC_SQL_ASCII;
+    (void)collator_libc_codeset(*io_name, &codeset);
+    if (codeset == ENC_SQL_ASCII || codeset == encoding || (encoding == ENC_SQL_ASCII && d->s->superuser)) {
+        return ST_OK;
+    }
+    if (!is_given && io_name->len > 2 && memcmp(io_name->p, "C.", 2) == 0) {
+        *io_name = STR_LIT("C");
+        return ST_OK;
+    }
+    const Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "encoding \"%s\" does not match locale \"%.*s\"",
+                               encoding_name(encoding), (int)io_name->len, io_name->p);
+    err_detail(d->cx->err, "The chosen %s setting requires encoding \"%s\".", category, encoding_name(codeset));
+    return st;
+}
+
+/* *io_spec has the chosen locale, and comes with the template's encoding. */
+static Status choose_encoding(Ddl *d, const LocaleOptions *o, bool is_empty, CollatorSpec *io_spec)
+{
+    const Encoding of_template = byte_encoding_id(io_spec->encoding);
+    if (o->encoding.p != NULL) {
+        TRY(read_encoding(d, o->encoding, &io_spec->encoding));
+    }
+    const Encoding own = byte_encoding_id(io_spec->encoding);
+    if (own != ENC_UTF8) {
+        TRY(feature_require(d->v->catalog, FEATURE_SINGLE_BYTE_DATABASES, encoding_name(own), d->cx->err));
+    }
+    const bool has_locale = o->locale.p != NULL || o->builtin_locale.p != NULL;
+    TRY(fit_locale(d, own, "LC_CTYPE", has_locale || o->ctype.p != NULL, &io_spec->ctype));
+    TRY(fit_locale(d, own, "LC_COLLATE", has_locale || o->collate.p != NULL, &io_spec->collate));
+    if (own == ENC_SQL_ASCII && io_spec->provider == PROVIDER_ICU) {
+        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "encoding \"SQL_ASCII\" is not supported with ICU provider");
+    }
+    if (own == of_template || is_empty) {
+        return ST_OK;
+    }
+    const Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
+                               "new encoding (%s) is incompatible with the encoding of the template database (%s)",
+                               encoding_name(own), encoding_name(of_template));
+    err_hint(d->cx->err, "Use the same encoding as in the template database, or use template0 as template.");
+    return st;
+}
+
+Status check_shared_name(Ddl *d, Str name)
+{
+    if (byte_encoding_id(catalog_encoding(d->v)) != ENC_SQL_ASCII || ascii_prefix(name) == name.len) {
+        return ST_OK;
+    }
+    const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                               "the name \"%s\" cannot be given from a database in SQL_ASCII", name.p);
+    err_hint(d->cx->err, "Connect to a database in UTF8 to give a role or a database a name beyond ASCII.");
+    return st;
+}
+
+/* ---- the locale ---- */
 
 static Status incompatible(Ddl *d, const CollatorSpec *own, const CollatorSpec *template)
 {
@@ -157,6 +247,7 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     const CollatorSpec template = catalog_database_spec(row.values);
     CollatorSpec own = template;
     TRY(apply_options(d, options, &own));
+    TRY(choose_encoding(d, options, is_empty, &own));
     TRY(ddl_set_icu_rules(d, options->icu_rules, &own));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &own, &collators[0]));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &template, &collators[1]));
@@ -174,6 +265,7 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     out_columns[3] =
         (CatSet){pg_database_daticulocale, own.provider == PROVIDER_ICU ? cat_str(own.icu_locale) : heap_null()};
     out_columns[4] = (CatSet){pg_database_datcollversion, heap_null()};
+    out_columns[5] = (CatSet){pg_database_encoding, cat_int4((int32_t)byte_encoding_id(own.encoding))};
     const bool names_order = asks_for_icu_order(options) || asks_for_glibc_order(options);
     return database_version(d, &own, names_order ? (Str){0} : options->version, &out_columns[4].value);
 }

@@ -5,6 +5,7 @@
  * same with roles that are not protected (catalog/rights/role_rights.h), and without giving CREATEROLE; everybody his own
  * password.
  */
+#include "ddl/locale/database_locale.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/role/stand_in.h"
@@ -249,6 +250,7 @@ Status role_create(Ddl *d, const AstCreateRoleStmt *q)
     TRY(read_options(d, &q->options, &o));
     TRY(may_create(d, &o));
     TRY(check_name(d, q->name));
+    TRY(check_shared_name(d, q->name));
     CatRoleNew role = {.name = q->name,
                        .superuser = o.flag[FLAG_SUPERUSER],
                        .inherit = o.flag[FLAG_INHERIT],
@@ -365,6 +367,7 @@ STATUS role_rename(Ddl *d, Str old_name, Str new_name)
     }
     TRY(check_name(d, old_name));
     TRY(check_name(d, new_name));
+    TRY(check_shared_name(d, new_name));
     TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, new_name, &other));
     if (other.oid != 0) {
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "role \"%s\" already exists", new_name.p);

@@ -9,11 +9,13 @@
 #include "base/try.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/auth/credentials.h"
+#include "types/text/database_bytes.h"
 
 static Status make_record(Ddl *d, Str given, StrBuf *out)
 {
     const PasswordVerifiers which = (PasswordVerifiers)setting_i64(d->s->settings, SETTING_password_verifiers);
     HashGate *gate = engine_hash_gate(d->s->engine);
+    TRY(text_to_database_bytes(d->cx, d->s->facts.database_encoding, d->cx->arena, &given)); /* as PostgreSQL */
     TRY(hash_gate_enter(gate, d->cx));
     const Status st = password_make_with(which, given, d->cx->budget, out, d->cx->err);
     hash_gate_leave(gate, d->cx);

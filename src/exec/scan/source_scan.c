@@ -9,6 +9,7 @@
 #include "exec/scan/scan_reads.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
+#include "types/text/database_bytes.h"
 
 typedef struct SourceScan {
     const SourceTable *table;
@@ -72,6 +73,17 @@ static Status read_chunk(Op *op, SourceScan *s)
     return ST_OK;
 }
 
+/* Fails if the chunk in op->out has a character that the database's encoding lacks. */
+static Status check_encoding(Op *op)
+{
+    const Chunk *chunk = op->out;
+    FnCtx fx = {.cx = op->exec->cx, .arena = op->exec->cx->arena, .facts = op->exec->env->facts};
+    for (uint32_t i = 0; i < op->node->n_columns; i++) {
+        TRY(vector_check_encoding(&fx, &op->node->types[i], &chunk->columns[i], chunk->sel, chunk_rows(chunk)));
+    }
+    return ST_OK;
+}
+
 /* Returns the next chunk of the source's parts. In a parallel scan, only the parts in op->range are read. */
 static Status source_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
@@ -95,6 +107,9 @@ static Status source_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     TRY(s->reader == NULL ? open_reader(op, s) : ST_OK);
     TRY(read_chunk(op, s));
+    if (op->out != NULL && UNLIKELY(op->exec->env->facts->database_encoding != NULL)) {
+        TRY(check_encoding(op));
+    }
     *out_answer = op->out != NULL ? EXEC_OUTPUT : EXEC_DONE;
     if (op->out != NULL) {
         scan_tests_observe(&s->hints, op->out);

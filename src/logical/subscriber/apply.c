@@ -5,6 +5,8 @@
 
 #include "logical/subscriber/apply.h"
 
+#include "types/text/database_bytes.h"
+
 enum { KEY_VALUE_BYTES_SHOWN = 64 };
 
 static Target *target_at(uint64_t value)
@@ -17,12 +19,15 @@ static Status malformed(Applier *a, const char *what)
     return err_set(&a->session->error, ST_PROTOCOL_VIOLATION, "the publisher sent %s", what);
 }
 
+enum { DECODED_ARENA_BYTES = 4096 };
+
 /* ---- life ---- */
 
 void applier_init(Applier *a, Attempt *attempt)
 {
     *a = (Applier){.attempt = attempt, .session = attempt->session};
     u64map_init(&a->targets, &a->session->budget);
+    arena_init(&a->decoded, &a->session->budget, DECODED_ARENA_BYTES);
 }
 
 void applier_done(Applier *a, Status st)
@@ -34,6 +39,7 @@ void applier_done(Applier *a, Status st)
         target_free(a->session, target_at(value));
     }
     u64map_done(&a->targets);
+    arena_done(&a->decoded);
 }
 
 /* The publisher may have deferred its unique constraints. */
@@ -133,15 +139,20 @@ static Status take_row(Applier *a, const Target *t, Str *io, SessionValue *out_r
         const char kind = message_byte(io);
         const bool has_bytes = kind == 't' || kind == 'b';
         const uint32_t len = has_bytes ? message_u32(io) : 0;
-        const Str bytes = message_bytes(io, len);
+        Str bytes = message_bytes(io, len);
         if (bytes.len != len || !(has_bytes || kind == 'n' || kind == 'u')) {
             return malformed(a, "a malformed row");
         }
-        if (kind == 't' && (!utf8_valid(bytes.p, len, NULL) || memchr(bytes.p, '\0', len) != NULL)) {
+        if (kind == 't') {
+            Session *s = a->session;
+            TRY(text_from_database_bytes(&s->cx, s->facts.database_encoding, &a->decoded, &bytes));
+        }
+        if (kind == 't' && (!utf8_valid(bytes.p, bytes.len, NULL) || memchr(bytes.p, '\0', bytes.len) != NULL)) {
             return malformed(a, "a value that is not valid UTF-8");
         }
-        *v = (SessionValue){
-            .p = has_bytes ? bytes.p : NULL, .len = kind == 'u' ? UINT32_MAX : len, .binary = kind == 'b'};
+        *v = (SessionValue){.p = has_bytes ? bytes.p : NULL,
+                            .len = kind == 'u' ? UINT32_MAX : (uint32_t)bytes.len,
+                            .binary = kind == 'b'};
     }
     return ST_OK;
 }
@@ -303,6 +314,7 @@ static Status change_row(Applier *a, Target *t, char type, Str body)
     uint32_t n = 0;
     memset(t->shape, 0, t->n_columns + 1U);
     t->shape[0] = (uint8_t)type;
+    arena_reset(&a->decoded);
     TRY(take_rows(a, t, type, body, &old));
     TRY(shape_sets(a, t, type, old, &n));
     if (type == 'U' && n == 0) { /* it changes nothing */

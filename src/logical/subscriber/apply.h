@@ -54,6 +54,7 @@ typedef struct Applier {
     Frame *frame;        /* NULL = none; it stays while tables have the same owner */
     Oid owner;
     int64_t missing_rows;
+    Arena decoded; /* the texts of the current change, if they have come in a single-byte encoding */
 } Applier;
 
 /* ---- apply.c ---- */

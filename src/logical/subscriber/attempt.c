@@ -5,6 +5,7 @@
 
 #include "catalog/objects/origin.h"
 #include "logical/subscriber/worker.h"
+#include "session/client_text.h"
 #include "session/engine/paused_work.h"
 #include "session/origin.h"
 #include "session/worker.h"
@@ -36,7 +37,10 @@ Status worker_connect(Worker *w, int32_t pid, Error *err, Session **out_session)
     options.n_settings -= w->is_of_migration ? 3 : 0;
     Session *s = NULL;
     TRY(session_open_worker(w->engine, w->database, &options, err, &s));
-    const Status st = w->is_of_migration ? SESSION_GUARDED(s, prefer_database(s, &options)) : ST_OK;
+    Status st = w->is_of_migration ? SESSION_GUARDED(s, prefer_database(s, &options)) : ST_OK;
+    if (st == ST_OK) {
+        st = session_use_database_encoding(s);
+    }
     if (st != ST_OK) {
         const Status closed = worker_disconnect(s, st, err);
         ASSERT(closed != ST_OK);

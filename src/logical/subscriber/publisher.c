@@ -57,6 +57,9 @@ Status publisher_open(Session *s, const CatSubscription *sub, bool for_replicati
     err_clear(&why);
     TRY(read_connection(sub->connection, sub->name, &io_publisher->info, &s->error, &target));
     target.replication = for_replication ? "database" : NULL;
+    if (s->facts.database_encoding != NULL) { /* So any bytes arrive under SQL_ASCII. */
+        target.encoding = encoding_name(byte_encoding_id(s->facts.database_encoding));
+    }
     target.cx = &s->cx;
     target.notice = log_warning;
     target.report_arg = io_publisher;
@@ -75,6 +78,7 @@ Status publisher_open(Session *s, const CatSubscription *sub, bool for_replicati
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "publishers older than PostgreSQL %d are not supported",
                        PUBLISHER_VERSION_MIN);
     }
+    io_publisher->client->query_encoding = s->facts.database_encoding;
     return client_set_up_transfer(io_publisher->client, &s->error);
 }
 

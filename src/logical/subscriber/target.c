@@ -7,21 +7,25 @@
 #include "catalog/objects/trigger.h"
 #include "catalog/type_text.h"
 #include "logical/subscriber/apply.h"
+#include "types/text/database_bytes.h"
 
 enum { ARENA_BYTES = 1024, COLUMNS_MAX = 1664 };
 
 /* ---- the publisher's description ---- */
 
-static const char *take_name(Target *t, Str *io)
+static const char *take_name(Session *s, Target *t, Str *io)
 {
-    const Str name = message_string(io);
+    Str name = message_string(io);
+    if (text_from_database_bytes(&s->cx, s->facts.database_encoding, &t->arena, &name) != ST_OK) {
+        return NULL;
+    }
     return arena_strndup(&t->arena, name.p, name.len);
 }
 
 static Status read_description(Session *s, Target *t, Str body)
 {
-    t->schema = take_name(t, &body);
-    t->name = take_name(t, &body);
+    t->schema = take_name(s, t, &body);
+    t->name = take_name(s, t, &body);
     t->has_full_identity = message_byte(&body) == 'f';
     const size_t n = t->n_columns = (uint16_t)message_u16(&body);
     t->columns = ARENA_ARRAY(&t->arena, TargetColumn, n + 1);
@@ -36,7 +40,7 @@ static Status read_description(Session *s, Target *t, Str body)
     t->params = t->new_row + n;
     for (TargetColumn *c = t->columns; c < t->columns + n; c++) {
         c->in_identity = (message_byte(&body) & 1) != 0;
-        c->name = take_name(t, &body);
+        c->name = take_name(s, t, &body);
         TRY(c->name != NULL ? ST_OK : ctx_nomem(&s->cx, body.len));
         if (message_bytes(&body, 2 * sizeof(uint32_t)).len == 0 || n > COLUMNS_MAX) { /* its type and modifier */
             return err_set(&s->error, ST_PROTOCOL_VIOLATION, "the publisher sent a malformed description of a table");

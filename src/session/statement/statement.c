@@ -86,7 +86,8 @@ static Status fill(Session *s, Source *source, Str text, bool own)
 {
     AstStmtList *list;
     Arena *a = &source->arena;
-    const ParseEnv env = {.notice = parser_notice, .owner = s, .stored = own};
+    const ParseEnv env = {
+        .notice = parser_notice, .owner = s, .stored = own, .encoding = own ? NULL : s->facts.database_encoding};
     TRY(copy_text(s, source, text));
     const char *copy = source->text.p;
     Arena *outer = s->cx.arena;

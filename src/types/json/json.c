@@ -3,10 +3,12 @@
  *
  * One walker serves all: it skips a value and reports what is wrong with it. Access to fields walks the text each time.
  */
+#include "base/try.h"
 #include "os/thread.h"
 #include "types/array/array.h"
 #include "types/heap_text.h"
 #include "types/io.h"
+#include "types/text/database_bytes.h"
 #include "types/json/json.h"
 
 typedef struct Json {
@@ -449,6 +451,17 @@ Status json_member(Ctx *cx, Str text, const Str *name, int64_t index, Str *out)
     return st == ST_OK && w.failed ? ctx_nomem(cx, text.len) : st;
 }
 
+/* Checks the Unicode escapes of a string token against the database's encoding. */
+static Status check_escapes(const FnCtx *fx, Str token)
+{
+    for (size_t i = 1; i + 1 < token.len; i++) {
+        if (token.p[i] == '\\' && token.p[++i] == 'u') {
+            TRY(json_check_escape(fx, hex4(token.p + i + 1)));
+        }
+    }
+    return ST_OK;
+}
+
 Status json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, bool *out_null)
 {
     StrBuf sb;
@@ -458,6 +471,9 @@ Status json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, 
     }
     if (!as_text || value.p[0] != '"') {
         return heap_str(heap, value.p, value.len, out) ? ST_OK : ctx_nomem(fx->cx, value.len);
+    }
+    if (UNLIKELY(fn_encoding(fx) != NULL)) {
+        TRY(check_escapes(fx, value));
     }
     strbuf_init(&sb, fx->cx->budget);
     unescape(value, &sb);

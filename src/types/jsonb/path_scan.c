@@ -3,6 +3,8 @@
  */
 #include "types/jsonb/path_scan.h"
 
+#include "types/text/database_bytes.h"
+
 Status path_scan_error(const PathScanner *s, const char *what)
 {
     Error *err = s->fx->cx->err;
@@ -113,6 +115,7 @@ static Status read_escape(PathScanner *s, StrBuf *out)
         err_detail(err, "\\u0000 cannot be converted to text.");
         return st;
     }
+    TRY(byte_encoding_check_escape(fn_encoding(s->fx), code, err));
     const unsigned n = utf8_encode(code, bytes);
     strbuf_append(out, bytes, n);
     return n > 0 ? ST_OK : err_set(err, ST_SYNTAX_ERROR, "invalid Unicode code point");

@@ -10,6 +10,7 @@
 #include "types/json/json.h"
 #include "types/jsonb/jsonb.h"
 #include "types/jsonb/packed.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_format.h"
 
 enum { READER_ARENA_BYTES = 8192, PLAIN_DIGITS_MAX = 18 };
@@ -88,6 +89,7 @@ static Status unescape(Reader *r, Str *io_text)
             plain[n++] = letter != NULL ? meant[letter - letters] : *p;
         } else {
             TRY(read_code_point(r, &p, &code));
+            TRY(json_check_escape(r->fx, code));
             n += utf8_encode(code, plain + n); /* fewer bytes than the escape had */
         }
     }

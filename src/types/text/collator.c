@@ -25,6 +25,7 @@ typedef struct Definition {
     char rules[RULES_BYTES];
     bool has_order, sorts_as_glibc, deterministic, has_postgres_regex;
     uint8_t casing;
+    uint8_t encoding; /* an Encoding */
 } Definition;
 
 typedef struct Entry {
@@ -42,9 +43,21 @@ struct CollatorSet {
 
 /* ---- names of libc's locales ---- */
 
-static bool is_utf8_codeset(Str codeset)
+static bool read_codeset(Str name, Encoding *out_codeset)
 {
-    return str_eq_ascii_nocase(codeset, STR_LIT("UTF-8")) || str_eq_ascii_nocase(codeset, STR_LIT("utf8"));
+    static const struct {
+        const char *name;
+        Encoding encoding;
+    } known[] = {{"UTF-8", ENC_UTF8},        {"utf8", ENC_UTF8},        {"ISO-8859-1", ENC_LATIN1},
+                 {"ISO8859-1", ENC_LATIN1},  {"iso88591", ENC_LATIN1},  {"ISO-8859-15", ENC_LATIN9},
+                 {"ISO8859-15", ENC_LATIN9}, {"iso885915", ENC_LATIN9}, {"CP1252", ENC_WIN1252}};
+    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
+        if (str_eq_ascii_nocase(name, str_from(known[i].name))) {
+            *out_codeset = known[i].encoding;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool is_listed(const char *const *list, const char *code)
@@ -67,16 +80,25 @@ static bool is_language(const char *name)
 
 typedef enum LibcLocale { LIBC_UNKNOWN, LIBC_C, LIBC_C_UTF8, LIBC_LANGUAGE } LibcLocale;
 
-/* Reads language[_TERRITORY][.codeset]. `out_icu` is zeroed, and gets ICU's name of a LIBC_LANGUAGE. */
-static LibcLocale read_libc_locale(Str name, char out_icu[NAME_BYTES])
+/*
+ * Reads language[_TERRITORY][.codeset][@euro]. `out_icu` is zeroed, and gets ICU's name of a LIBC_LANGUAGE.
+ * *out_codeset is as in collator_libc_codeset.
+ */
+static LibcLocale read_any_libc_locale(Str name, char out_icu[NAME_BYTES], Encoding *out_codeset)
 {
+    const Str euro = STR_LIT("@euro");
+    *out_codeset = ENC_SQL_ASCII;
+    if (name.len > euro.len && str_eq((Str){name.p + name.len - euro.len, euro.len}, euro)) {
+        name.len -= euro.len;
+        *out_codeset = ENC_LATIN9;
+    }
     if (str_eq(name, STR_LIT("C")) || str_eq(name, STR_LIT("POSIX"))) {
         return LIBC_C;
     }
     const char *dot = name.len > 0 ? memchr(name.p, '.', name.len) : NULL;
     const Str head = {name.p, dot != NULL ? (size_t)(dot - name.p) : name.len};
     if (head.len == 0 || head.len >= NAME_BYTES ||
-        (dot != NULL && !is_utf8_codeset((Str){dot + 1, name.len - head.len - 1}))) {
+        (dot != NULL && !read_codeset((Str){dot + 1, name.len - head.len - 1}, out_codeset))) {
         return LIBC_UNKNOWN;
     }
     if (str_eq(head, STR_LIT("C"))) {
@@ -86,10 +108,26 @@ static LibcLocale read_libc_locale(Str name, char out_icu[NAME_BYTES])
     return is_language(out_icu) ? LIBC_LANGUAGE : LIBC_UNKNOWN;
 }
 
+/* A single-byte codeset is unknown unless the database has it, or is in SQL_ASCII. */
+static LibcLocale read_libc_locale(Str name, const ByteEncoding *database, char out_icu[NAME_BYTES])
+{
+    Encoding codeset = ENC_SQL_ASCII;
+    const Encoding own = byte_encoding_id(database);
+    const LibcLocale locale = read_any_libc_locale(name, out_icu, &codeset);
+    const bool fits = codeset == ENC_SQL_ASCII || codeset == ENC_UTF8 || codeset == own || own == ENC_SQL_ASCII;
+    return fits ? locale : LIBC_UNKNOWN;
+}
+
 bool collator_serves_libc_locale(Str name)
 {
     char icu[NAME_BYTES] = {0};
-    return read_libc_locale(name, icu) != LIBC_UNKNOWN;
+    return read_libc_locale(name, NULL, icu) != LIBC_UNKNOWN;
+}
+
+bool collator_libc_codeset(Str name, Encoding *out_codeset)
+{
+    char icu[NAME_BYTES] = {0};
+    return read_any_libc_locale(name, icu, out_codeset) != LIBC_UNKNOWN;
 }
 
 static Status unknown_locale(Ctx *cx, Str name)
@@ -105,6 +143,7 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
     memset(out, 0, sizeof *out);
     out->deterministic = spec->deterministic;
     out->has_postgres_regex = spec->has_postgres_regex;
+    out->encoding = (uint8_t)byte_encoding_id(spec->encoding);
     if (spec->provider == PROVIDER_ICU) {
         Str locale = spec->icu_locale;
         const Str rules = icu_take_rules(&locale);
@@ -122,15 +161,15 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
         out->casing = CASING_FULL;
         return ST_OK;
     }
-    const LibcLocale order = read_libc_locale(spec->collate, out->order_locale);
-    const LibcLocale ctype = read_libc_locale(spec->ctype, out->case_locale);
+    const LibcLocale order = read_libc_locale(spec->collate, spec->encoding, out->order_locale);
+    const LibcLocale ctype = read_libc_locale(spec->ctype, spec->encoding, out->case_locale);
     if (order == LIBC_UNKNOWN || ctype == LIBC_UNKNOWN) {
         return unknown_locale(cx, order == LIBC_UNKNOWN ? spec->collate : spec->ctype);
     }
     out->deterministic = true;
     out->has_order = order == LIBC_LANGUAGE;
     out->sorts_as_glibc = spec->sorts_as_glibc && glibc_order_of(out->order_locale) != NULL;
-    out->casing = ctype == LIBC_C ? CASING_ASCII : CASING_SIMPLE;
+    out->casing = ctype == LIBC_C || out->encoding == ENC_SQL_ASCII ? CASING_ASCII : CASING_SIMPLE;
     return ST_OK;
 }
 
@@ -186,9 +225,12 @@ static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, E
     }
     e->definition = *definition;
     const Definition *d = &e->definition;
+    const ByteEncoding *encoding = byte_encoding((Encoding)d->encoding);
     e->collator = (Collator){
         .icu = d->has_order && !d->sorts_as_glibc ? open_order(budget, d, &code) : NULL,
         .glibc = d->sorts_as_glibc ? glibc_order_of(d->order_locale) : NULL,
+        .sorts_by_encoding = !d->has_order && !byte_encoding_sorts_as_utf8(encoding),
+        .encoding = encoding,
         .deterministic = d->deterministic,
         .casing = d->casing,
         .turkic = is_turkic(d->case_locale),
@@ -274,7 +316,7 @@ Status collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const 
     Entry *fresh = NULL;
     bool full = false;
     TRY(define(cx, spec, &d));
-    if (!d.has_order && d.casing == CASING_ASCII) {
+    if (!d.has_order && d.casing == CASING_ASCII && spec->encoding == NULL) {
         *out_collator = NULL;
         return ST_OK;
     }

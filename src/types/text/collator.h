@@ -8,6 +8,9 @@
  * Locales of the provider libc never use those of the operating system. Their order is glibc's (glibc_order.h) if the
  * definition asks for it and the locale has such tables. Otherwise it is ICU's.
  *
+ * In a database with a single-byte encoding, every collation has a Collator, which names that encoding. Where its bytes
+ * sort otherwise than their characters do in UTF-8, even the locale C has an order of its own.
+ *
  * Invariants
  *  L1  A Collator is immutable, and lives as long as its CollatorSet. Any thread may use it.
  *  L2  A set has one Collator for each definition, so equal definitions have equal pointers.
@@ -17,6 +20,7 @@
 #define RDB_TYPES_TEXT_COLLATOR_H
 
 #include "base/ctx.h"
+#include "base/text/byte_encoding.h"
 #include "types/value.h"
 
 typedef enum CollatorCasing {
@@ -26,8 +30,10 @@ typedef enum CollatorCasing {
 } CollatorCasing;
 
 struct Collator {
-    struct UCollator *icu; /* At most one of these two is set; neither means the order of bytes. */
+    struct UCollator *icu; /* At most one of these three is set; none means the order of the bytes of UTF-8. */
     const struct GlibcOrder *glibc;
+    bool sorts_by_encoding;
+    const ByteEncoding *encoding; /* of the database; NULL = UTF8 */
     bool deterministic;
     uint8_t casing;            /* CollatorCasing */
     bool turkic;               /* I and i are not each other's case */
@@ -40,7 +46,12 @@ struct Collator {
  * alike. */
 static inline const Collator *collator_order(const Collator *c)
 {
-    return c != NULL && (c->icu != NULL || c->glibc != NULL) ? c : NULL;
+    return c != NULL && (c->icu != NULL || c->glibc != NULL || c->sorts_by_encoding) ? c : NULL;
+}
+/* Returns the encoding of the database that `c` belongs to, or NULL for UTF8. `c` may be NULL. */
+static inline const ByteEncoding *collator_encoding(const Collator *c)
+{
+    return c != NULL ? c->encoding : NULL;
 }
 /* Returns whether ICU provides the sort order. `c` may be NULL. */
 static inline bool collator_sorts_by_icu(const Collator *c)
@@ -74,6 +85,7 @@ typedef struct CollatorSpec {
     Str collate, ctype; /* of libc */
     Str icu_locale;
     bool sorts_as_glibc, has_postgres_regex; /* as its database says (catalog/objects/collation.h) */
+    const ByteEncoding *encoding;            /* likewise */
 } CollatorSpec;
 
 typedef struct CollatorSet CollatorSet;
@@ -82,12 +94,17 @@ CollatorSet *collator_set_new(Budget *budget);
 /* Frees the set, which may be NULL, and all its collators. */
 void collator_set_free(CollatorSet *set);
 enum { COLLATORS_MAX = 4096 };
-/* Finds or creates the collator of a definition; it is NULL for the locale C. Fails with 22023
+/* Finds or creates the collator of a definition; it is NULL for the locale C in UTF8. Fails with 22023
  * (invalid_parameter_value) for an unknown locale, and with 54000 (program_limit_exceeded) after COLLATORS_MAX
  * different definitions. */
 STATUS collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const Collator **out_collator);
 /* Returns whether `name` is a supported libc locale, such as "C", "C.UTF-8" or "de_DE.utf8". */
 bool collator_serves_libc_locale(Str name);
+/*
+ * Returns whether `name` is a supported libc locale in any encoding that a database can have, and sets *out_codeset to
+ * the encoding that the name states, or to ENC_SQL_ASCII if it states none.
+ */
+bool collator_libc_codeset(Str name, Encoding *out_codeset);
 
 enum { COLLATOR_VERSION_BYTES = 24 };
 /* Writes the version of the sort order, as pg_collation.collversion has it. It is empty for the order of bytes. */

@@ -3,6 +3,9 @@
  *
  * Under ICU a key is its sort key, which ends with its only zero byte. If it is deterministic, the text's own bytes and
  * another zero byte follow, and decide between texts that ICU holds equal.
+ *
+ * In the order of a single-byte encoding, a key is the text's bytes in that encoding, and a zero byte. The byte 0xFF is
+ * followed by 1. A character that the encoding lacks sorts last: it is 0xFF, 2 and its UTF-8.
  */
 #include <unicode/ucol.h>
 #include <unicode/uiter.h>
@@ -18,6 +21,50 @@ enum {
     HASHED_KEY_BYTES = 512 /* A hash covers this much of the sort key. */
 };
 
+/* ---- the order of an encoding's bytes ---- */
+
+/* Returns the place in that order of the character that begins at text[at]. */
+static uint32_t encoded_rank(const ByteEncoding *e, Str text, size_t at, unsigned *out_bytes)
+{
+    const uint32_t point = utf8_decode(text.p + at, text.len - at, out_bytes);
+    const int byte = byte_encoding_byte(e, point);
+    return byte >= 0 ? (uint32_t)byte : UINT8_MAX + point;
+}
+
+static int compare_encoded(const ByteEncoding *e, Str a, Str b)
+{
+    size_t at = 0;
+    unsigned bytes = 0;
+    while (at < a.len && at < b.len && a.p[at] == b.p[at]) {
+        at++;
+    }
+    if (at == a.len || at == b.len) {
+        return (at < a.len) - (at < b.len);
+    }
+    while (at > 0 && ((uint8_t)a.p[at] & 0xc0) == 0x80) { /* back to the first byte of the characters that differ */
+        at--;
+    }
+    return encoded_rank(e, a, at, &bytes) < encoded_rank(e, b, at, &bytes) ? -1 : 1;
+}
+
+static void append_encoded_key(const ByteEncoding *e, Str text, StrBuf *out)
+{
+    unsigned bytes = 0;
+    for (size_t at = 0; at < text.len; at += bytes) {
+        const uint32_t rank = encoded_rank(e, text, at, &bytes);
+        strbuf_putc(out, (char)MIN(rank, UINT8_MAX));
+        if (rank == UINT8_MAX) {
+            strbuf_putc(out, 1);
+        } else if (rank > UINT8_MAX) {
+            strbuf_putc(out, 2);
+            strbuf_append(out, text.p + at, bytes);
+        }
+    }
+    strbuf_putc(out, '\0');
+}
+
+/* ---- all orders ---- */
+
 int collator_compare(const Collator *c, Str a, Str b)
 {
     UErrorCode code = U_ZERO_ERROR;
@@ -26,6 +73,9 @@ int collator_compare(const Collator *c, Str a, Str b)
     }
     if (c->glibc != NULL) {
         return glibc_compare(c->glibc, a, b);
+    }
+    if (c->sorts_by_encoding) {
+        return compare_encoded(c->encoding, a, b);
     }
     const int order = ucol_strcollUTF8(c->icu, a.p, (int32_t)a.len, b.p, (int32_t)b.len, &code);
     ASSERT(U_SUCCESS(code)); /* The texts are valid, so only malloc can have failed. */
@@ -67,6 +117,10 @@ void collator_key(const Collator *c, Str text, StrBuf *out)
 {
     if (c->glibc != NULL) {
         glibc_key(c->glibc, text, out);
+        return;
+    }
+    if (c->sorts_by_encoding) {
+        append_encoded_key(c->encoding, text, out);
         return;
     }
     UChar few[SHORT_UNITS];

@@ -46,6 +46,16 @@ void converter_init(Converter *c, Encoding encoding, Budget *budget)
     *c = (Converter){.encoding = encoding, .budget = budget};
 }
 
+bool converter_init_for(Converter *c, Encoding encoding, const ByteEncoding *database, Budget *budget)
+{
+    ASSERT(encoding_is_supported(encoding));
+    if (database == NULL && !encoding_needs_conversion(encoding)) {
+        return false;
+    }
+    *c = (Converter){.encoding = encoding, .database = database, .budget = budget};
+    return true;
+}
+
 void converter_done(Converter *c)
 {
     if (c->maps != NULL) {
@@ -277,16 +287,84 @@ static Encoding source_of(const Converter *c, Direction direction)
     return direction == TO_UTF8 ? c->encoding : ENC_UTF8;
 }
 
+/* Returns whether the bytes outside are those of the database. */
+static bool passes_bytes(const Converter *c)
+{
+    const Encoding own = byte_encoding_id(c->database);
+    return c->database != NULL && (c->encoding == own || c->encoding == ENC_SQL_ASCII || own == ENC_SQL_ASCII);
+}
+
+static bool needs_maps(const Converter *c)
+{
+    return c->maps == NULL && c->encoding != ENC_UTF8 && !passes_bytes(c);
+}
+
+static bool database_assigns(const Converter *c, uint32_t point)
+{
+    if (c->database == NULL) {
+        return true;
+    }
+    const int byte = byte_encoding_byte(c->database, point);
+    return byte >= 0 && byte_encoding_assigns(c->database, (uint8_t)byte);
+}
+
+/* A character that the database lacks is a name from a shared catalog, and is sent (B2). */
+static bool may_send(const Converter *c, uint32_t point)
+{
+    return database_assigns(c, point) || byte_encoding_byte(c->database, point) < 0;
+}
+
 /* Converts one well-formed character that is not ASCII. Returns the bytes written, 0 if it has no equivalent. */
 static unsigned convert_char(Converter *c, Direction direction, Str character, char out[CHAR_BYTES_MAX])
 {
-    if (direction == TO_UTF8) {
-        uint32_t point = cached(c, c->maps->points, code_of_bytes(character.p, character.len), look_up_point);
-        return point == 0 ? 0 : utf8_encode(point, out);
-    }
     unsigned unused;
-    return bytes_of_code(cached(c, c->maps->codes, utf8_decode(character.p, character.len, &unused), look_up_code),
-                         out);
+    const uint32_t point = source_of(c, direction) == ENC_UTF8
+                               ? utf8_decode(character.p, character.len, &unused)
+                               : cached(c, c->maps->points, code_of_bytes(character.p, character.len), look_up_point);
+    if (point == 0 || !(direction == TO_UTF8 ? database_assigns(c, point) : may_send(c, point))) {
+        return 0;
+    }
+    if (direction == TO_UTF8 || c->encoding == ENC_UTF8) {
+        return utf8_encode(point, out);
+    }
+    return bytes_of_code(cached(c, c->maps->codes, point, look_up_code), out);
+}
+
+/* Writes the database's bytes of the first characters of a text, at least CHAR_BYTES_MAX if it has so many. */
+static Str leading_bytes(const Converter *c, Str text, char out[CHAR_BYTES_MAX * CHAR_BYTES_MAX])
+{
+    text.len = utf8_prefix_bytes(text.p, text.len, CHAR_BYTES_MAX);
+    text.len = MIN(text.len, (size_t)CHAR_BYTES_MAX * CHAR_BYTES_MAX); /* It may be malformed. */
+    return (Str){out, byte_encoding_encode(c->database, text, out)};
+}
+
+/*
+ * Where bytes pass unchanged, appends what makes the first character outside, if that is well-formed there. The text
+ * does not begin with ASCII. Returns the bytes consumed.
+ */
+static size_t pass_char(const Converter *c, Direction direction, Str text, StrBuf *out)
+{
+    char room[CHAR_BYTES_MAX * CHAR_BYTES_MAX];
+    if (direction == TO_UTF8) {
+        /* The parser must not meet the second byte of such a character, which may be a backslash. */
+        const size_t len = encoding_embeds_ascii(c->encoding) ? 0 : char_length(c->encoding, text);
+        strbuf_append(out, room, byte_encoding_decode(c->database, (Str){text.p, len}, room));
+        return len;
+    }
+    unsigned bytes = char_length(ENC_UTF8, text);
+    if (bytes == 0) {
+        return 0;
+    }
+    const int byte = byte_encoding_byte(c->database, utf8_decode(text.p, bytes, &bytes));
+    if (byte < 0) { /* B2 */
+        strbuf_append(out, text.p, bytes);
+        return bytes;
+    }
+    room[0] = (char)byte;
+    const Str leading = encoding_char_bytes_max(c->encoding) == 1 ? (Str){room, 1} : leading_bytes(c, text, room);
+    const size_t len = char_length(c->encoding, leading);
+    strbuf_append(out, room, len);
+    return len == 1 ? bytes : utf8_prefix_bytes(text.p, text.len, len);
 }
 
 /*
@@ -303,10 +381,18 @@ static size_t convert_prefix(Converter *c, Direction direction, Str text, size_t
             at += plain;
             continue;
         }
+        if (passes_bytes(c)) {
+            const size_t used = pass_char(c, direction, after(text, at), out);
+            if (used == 0) {
+                break;
+            }
+            at += used;
+            continue;
+        }
         char converted[CHAR_BYTES_MAX];
         unsigned len = char_length(source_of(c, direction), after(text, at));
         unsigned written =
-            len > 0 && c->maps != NULL ? convert_char(c, direction, (Str){text.p + at, len}, converted) : 0;
+            len > 0 && !needs_maps(c) ? convert_char(c, direction, (Str){text.p + at, len}, converted) : 0;
         if (written == 0) {
             break;
         }
@@ -324,7 +410,7 @@ static Status convert_pieces(Converter *c, Ctx *cx, Direction direction, Str *io
         size_t used = convert_prefix(c, direction, *io_text, limit, out);
         *io_text = after(*io_text, used);
         TRY(out->failed ? ctx_nomem(cx, out->len + limit) : ctx_work(cx, used));
-        if (used < limit && c->maps != NULL) {
+        if (used < limit && !needs_maps(c)) {
             break;
         }
         TRY(used < limit ? open_maps(c, cx->err) : ST_OK);
@@ -332,22 +418,43 @@ static Status convert_pieces(Converter *c, Ctx *cx, Direction direction, Str *io
     return ST_OK;
 }
 
+/* Reports the first character of a text from outside, at which conversion has stopped. */
+static Status bad_input(const Converter *c, Error *err, Str text)
+{
+    if (passes_bytes(c) && encoding_embeds_ascii(c->encoding) && text.p[0] != '\0') {
+        return err_set(err, ST_CHARACTER_NOT_IN_REPERTOIRE, "invalid byte value for encoding \"%s\": 0x%02x",
+                       encoding_name(c->encoding), (uint8_t)text.p[0]);
+    }
+    return bad_char(err, c->encoding, byte_encoding_id(c->database), text);
+}
+
+/* Reports the first character of the engine's text, at which conversion has stopped. */
+static Status bad_output(const Converter *c, Error *err, Str text)
+{
+    char room[CHAR_BYTES_MAX * CHAR_BYTES_MAX];
+    if (c->database == NULL) {
+        return bad_char(err, ENC_UTF8, c->encoding, text);
+    }
+    const Encoding from = passes_bytes(c) ? c->encoding : byte_encoding_id(c->database);
+    return bad_char(err, from, c->encoding, leading_bytes(c, text, room));
+}
+
 Status converter_to_utf8(Converter *c, Ctx *cx, Str text, StrBuf *out)
 {
     TRY(convert_pieces(c, cx, TO_UTF8, &text, out));
-    return text.len == 0 ? ST_OK : bad_char(cx->err, c->encoding, ENC_UTF8, text);
+    return text.len == 0 ? ST_OK : bad_input(c, cx->err, text);
 }
 
 Status converter_from_utf8(Converter *c, Ctx *cx, Str text, StrBuf *out)
 {
     TRY(convert_pieces(c, cx, FROM_UTF8, &text, out));
-    return text.len == 0 ? ST_OK : bad_char(cx->err, ENC_UTF8, c->encoding, text);
+    return text.len == 0 ? ST_OK : bad_output(c, cx->err, text);
 }
 
 static void convert_lossy(Converter *c, Direction direction, Str text, StrBuf *out)
 {
     while ((text = after(text, convert_prefix(c, direction, text, text.len, out))).len > 0) {
-        if (c->maps == NULL && open_maps(c, NULL) == ST_OK) {
+        if (needs_maps(c) && open_maps(c, NULL) == ST_OK) {
             continue;
         }
         unsigned len = char_length(source_of(c, direction), text);
@@ -391,7 +498,7 @@ Status converter_stream_to_utf8(Converter *c, Ctx *cx, Str portion, bool last, P
         io_partial->len = (unsigned)portion.len;
         return ST_OK;
     }
-    return portion.len == 0 ? ST_OK : bad_char(cx->err, c->encoding, ENC_UTF8, portion);
+    return portion.len == 0 ? ST_OK : bad_input(c, cx->err, portion);
 }
 
 Status encoding_verify(Ctx *cx, Encoding encoding, Str text, size_t *out_chars)

@@ -1,5 +1,6 @@
 /*
- * types/text/encoding.h: conversion between UTF-8, the server's only encoding, and the encodings of clients and files.
+ * types/text/encoding.h: conversion between UTF-8, in which the engine holds all text, and the encodings of
+ * clients and files.
  *
  * The results and errors are PostgreSQL 15's. A malformed sequence or a zero byte fails with 22021
  * (character_not_in_repertoire), and a character that the other encoding lacks with 22P05 (untranslatable_character).
@@ -9,7 +10,7 @@
 #define RDB_TYPES_TEXT_ENCODING_H
 
 #include "base/ctx.h"
-#include "base/text/encoding_name.h"
+#include "base/text/byte_encoding.h"
 
 /*
  * Converts between one encoding and UTF-8, in both directions. One thread at a time may use it. A zeroed Converter may
@@ -17,12 +18,19 @@
  */
 typedef struct Converter {
     Encoding encoding;
+    const ByteEncoding *database; /* the encoding of the database that the text belongs to; NULL = UTF8 */
     Budget *budget;
     struct ConverterMaps *maps; /* opened at the first character beyond ASCII */
 } Converter;
 
 /* Initialises a converter without allocating. The encoding must be supported and need conversion. */
 void converter_init(Converter *c, Encoding encoding, Budget *budget);
+/*
+ * Initialises a converter between a supported encoding and the text of a database, unless none is needed, and returns
+ * whether it has. Bytes pass unchanged if the encodings are the same or one of them is SQL_ASCII, as in PostgreSQL.
+ * Otherwise only the characters that both encodings have can pass. `database` may be NULL.
+ */
+bool converter_init_for(Converter *c, Encoding encoding, const ByteEncoding *database, Budget *budget);
 /* Frees the converter's tables. */
 void converter_done(Converter *c);
 

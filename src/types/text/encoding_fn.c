@@ -2,6 +2,7 @@
  * types/text/encoding_fn.c: the SQL functions convert, convert_from, convert_to and length(bytea, name).
  */
 #include "base/try.h"
+#include "types/text/database_bytes.h"
 #include "types/text/encoding.h"
 #include "types/text/text_part.h"
 
@@ -54,18 +55,34 @@ static Status convert(FnCtx *fx, Arena *heap, Str text, Str source, Str target, 
     Encoding from = ENC_UTF8, to = ENC_UTF8;
     TRY(find_encoding(fx, source, "source ", &from));
     TRY(find_encoding(fx, target, "destination ", &to));
+    size_t unused;
     if (from != to && from != ENC_SQL_ASCII && to != ENC_SQL_ASCII) {
+        if (fn_encoding(fx) != NULL) { /* Malformed bytes count before a character that the database lacks. */
+            TRY(encoding_verify(fx->cx, from, text, &unused));
+        }
         return convert_through_utf8(fx, heap, text, from, to, out);
     }
-    size_t unused;
     TRY(encoding_verify(fx->cx, from == ENC_SQL_ASCII ? to : from, text, &unused));
     *out = part(text.p, text.len);
     return ST_OK;
 }
 
-KERNEL2(k_convert_from, StrView, StrView, StrView,
-        FAIL_IF(convert(fx, &out->heap, STR(a), STR(b), STR_LIT("UTF8"), &r));)
-KERNEL2(k_convert_to, StrView, StrView, StrView, FAIL_IF(convert(fx, &out->heap, STR(a), STR_LIT("UTF8"), STR(b), &r));)
+static Str database_name(const FnCtx *fx)
+{
+    return str_from(encoding_name(byte_encoding_id(fn_encoding(fx))));
+}
+
+/* The result may share the database's bytes, so those are made in its heap. */
+static Status convert_to(FnCtx *fx, Arena *heap, Str text, Str target, StrView *out)
+{
+    TRY(text_to_database_bytes(fx->cx, fn_encoding(fx), heap, &text));
+    return convert(fx, heap, text, database_name(fx), target, out);
+}
+
+KERNEL2(k_convert_to_database, StrView, StrView, StrView,
+        FAIL_IF(convert(fx, &out->heap, STR(a), STR(b), database_name(fx), &r));)
+KERNEL_ON_BYTES(k_convert_from, k_convert_to_database)
+KERNEL2(k_convert_to, StrView, StrView, StrView, FAIL_IF(convert_to(fx, &out->heap, STR(a), STR(b), &r));)
 KERNEL3(k_convert, StrView, StrView, StrView, StrView, FAIL_IF(convert(fx, &out->heap, STR(a), STR(b), STR(c), &r));)
 
 static Status count_chars(FnCtx *fx, Str bytes, Str name, int32_t *out_chars)

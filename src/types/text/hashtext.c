@@ -5,6 +5,7 @@
  * values, and with a last block that is never full.
  */
 #include "types/portable_hash.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 enum { BLOCK_BYTES = 12 };
@@ -57,10 +58,12 @@ Status portable_hash_bytes(FnCtx *fx, Str s, uint64_t seed, uint64_t *out_hash)
     return ST_OK;
 }
 
-KERNEL1(k_hashtext, StrView, int32_t, uint64_t hash = 0; FAIL_IF(portable_hash_bytes(fx, strview_str(&a), 0, &hash));
+KERNEL1(k_hash_bytes, StrView, int32_t, uint64_t hash = 0; FAIL_IF(portable_hash_bytes(fx, strview_str(&a), 0, &hash));
         r = (int32_t)(uint32_t)hash;)
-KERNEL2(k_hashtext_seeded, StrView, int64_t, int64_t, uint64_t hash = 0;
+KERNEL2(k_hash_bytes_seeded, StrView, int64_t, int64_t, uint64_t hash = 0;
         FAIL_IF(portable_hash_bytes(fx, strview_str(&a), (uint64_t)b, &hash)); r = (int64_t)hash;)
+KERNEL_ON_BYTES(k_hashtext, k_hash_bytes)
+KERNEL_ON_BYTES(k_hashtext_seeded, k_hash_bytes_seeded)
 
 KERNEL_LIST(hashtext_kernel_list, {.src = "hashtext", .kernel = k_hashtext},
             {.src = "hashtextextended", .kernel = k_hashtext_seeded}, K("hashmacaddr", k_hashtext),

@@ -1,6 +1,7 @@
 /*
  * types/text/md5.c: md5() of text and bytea (RFC 1321). A checksum that applications know; nothing here trusts it.
  */
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 typedef struct Md5 {
@@ -84,5 +85,6 @@ static Status md5_hex(FnCtx *fx, Str s, char out[33])
 }
 
 KERNEL1(k_md5, StrView, StrView, char hex[33]; FAIL_IF(md5_hex(fx, strview_str(&a), hex)); RESULT_STR(hex, 32);)
+KERNEL_ON_BYTES(k_md5_text, k_md5)
 
-KERNEL_LIST(md5_kernel_list, {.src = "md5_text", .kernel = k_md5}, {.src = "md5_bytea", .kernel = k_md5}, )
+KERNEL_LIST(md5_kernel_list, {.src = "md5_text", .kernel = k_md5_text}, {.src = "md5_bytea", .kernel = k_md5}, )

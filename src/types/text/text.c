@@ -5,6 +5,7 @@
  * shares the argument's bytes (see vector.h on lifetimes).
  */
 #include "types/heap_text.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_format.h"
 #include "types/array/array.h"
 #include "types/text/text_part.h"
@@ -177,6 +178,8 @@ KERNEL1(k_octetlen, StrView, int32_t, r = (int32_t)a.len;)
 KERNEL1(
     k_bitlen, StrView, int32_t,
     if (a.len > INT32_MAX / 8) { FAIL(ST_NUMERIC_VALUE_OUT_OF_RANGE, "integer out of range"); } r = (int32_t)a.len * 8;)
+KERNEL_ON_BYTES(k_text_octetlen, k_octetlen)
+KERNEL_ON_BYTES(k_text_bitlen, k_bitlen)
 
 KERNEL2(
     k_textpos, StrView, StrView, int32_t, int64_t at; size_t before; FAIL_IF(text_find(fx->cx, STR(a), STR(b), &at));
@@ -411,8 +414,17 @@ KERNEL1(k_reverse, StrView, StrView, FAIL_IF(reverse(fx, &out->heap, STR(a), &r)
 
 /* ---- characters ---- */
 
-KERNEL1(k_ascii, StrView, int32_t, unsigned w = 0;
-        r = a.len == 0 ? 0 : (int32_t)utf8_decode(strview_ptr(&a), a.len, &w);)
+static int32_t first_code(const ByteEncoding *encoding, Str s)
+{
+    unsigned bytes = 0;
+    const uint32_t point = s.len == 0 ? 0 : utf8_decode(s.p, s.len, &bytes);
+    if (encoding == NULL) {
+        return (int32_t)point;
+    }
+    const int byte = byte_encoding_byte(encoding, point);
+    return byte >= 0 ? byte : (uint8_t)s.p[0];
+}
+KERNEL1(k_ascii, StrView, int32_t, r = first_code(fn_encoding(fx), STR(a));)
 
 static Status chr(FnCtx *fx, int32_t code, StrView *out)
 {
@@ -422,6 +434,13 @@ static Status chr(FnCtx *fx, int32_t code, StrView *out)
     }
     if (code < 0) {
         return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "character number must be positive");
+    }
+    const ByteEncoding *encoding = fn_encoding(fx);
+    if (encoding != NULL && code > UINT8_MAX) {
+        return err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "requested character too large for encoding: %d", code);
+    }
+    if (encoding != NULL) {
+        code = (int32_t)byte_encoding_point(encoding, (uint8_t)code);
     }
     unsigned n = code > 0x10ffff ? 0 : utf8_encode((uint32_t)code, buf);
     if (n == 0) {
@@ -441,7 +460,8 @@ KERNEL1(k_same, StrView, StrView, r = a;)
 KERNEL1(k_to_name, StrView, StrView, r = PART(a, 0, utf8_clip(strview_ptr(&a), a.len, 63));)
 KERNEL1(k_bpchar_name, StrView, StrView, uint32_t len = trimmed_len(&a);
         r = PART(a, 0, utf8_clip(strview_ptr(&a), len, 63));)
-KERNEL1(k_text_char, StrView, uint8_t, r = char_value(STR(a));)
+KERNEL1(k_bytes_char, StrView, uint8_t, r = char_value(STR(a));)
+KERNEL_ON_BYTES(k_text_char, k_bytes_char)
 KERNEL1(k_char_text, uint8_t, StrView, char text[STRVIEW_INLINE]; r = strview_make(text, char_text(a, text));)
 KERNEL1(k_bool_text, uint8_t, StrView, r = a ? strview_make("true", 4) : strview_make("false", 5);)
 
@@ -478,8 +498,8 @@ KERNEL_LIST(text_kernel_list, K("pg_num_nulls", k_num_nulls, KERNEL_CALLED_ON_NU
     K("textanycat(text, anynonarray)", k_textanycat, FN_READS_SETTINGS | FN_CASTS_TO_TEXT), K("anytextcat(anynonarray, text)", k_anytextcat, FN_READS_SETTINGS | FN_CASTS_TO_TEXT),
     K("boolout", k_output), K("bpcharout", k_output), K("inet_out", k_output),
     K("text_concat", k_concat, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS | FN_SPREADS_ARRAY), K("text_concat_ws", k_concat_ws, KERNEL_CALLED_ON_NULL | FN_READS_SETTINGS | FN_SPREADS_ARRAY), K("textlen", k_textlen),
-    K("bpcharlen", k_bpcharlen), K("textoctetlen", k_octetlen), K("bpcharoctetlen", k_octetlen),
-    K("byteaoctetlen", k_octetlen), K("bit_length(text)", k_bitlen), K("bit_length(bytea)", k_bitlen),
+    K("bpcharlen", k_bpcharlen), K("textoctetlen", k_text_octetlen), K("bpcharoctetlen", k_text_octetlen),
+    K("byteaoctetlen", k_octetlen), K("bit_length(text)", k_text_bitlen), K("bit_length(bytea)", k_bitlen),
     K("textpos", k_textpos, FN_COLLATES_SEARCH), K("position(text, text)", k_textpos), K("byteapos", k_byteapos),
     K("text_substr", k_substr), K("text_substr_no_len", k_substr_rest), K("bytea_substr", k_bytea_substr),
     K("bytea_substr_no_len", k_bytea_substr_rest), K("text_left", k_left), K("text_right", k_right),

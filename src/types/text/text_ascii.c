@@ -1,10 +1,11 @@
 /*
  * types/text/text_ascii.c: to_ascii: letters without their accents, byte by byte as an encoding has them.
  *
- * The server's encoding is UTF8, which PostgreSQL does not know here; a caller may name another one, and its bytes are then taken for that.
+ * The default is the database's encoding. A caller may name another one, and the bytes are then taken for that.
  */
 #include "base/text/encoding_name.h"
 #include "types/kernels.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 typedef struct AsciiTable {
@@ -69,11 +70,17 @@ static Status to_ascii(FnCtx *fx, const AsciiTable *t, Str s, Arena *heap, StrVi
     return ST_OK;
 }
 
-KERNEL1(k_default, StrView, StrView, (void)a; FAIL_IF(unsupported(fx, ENC_UTF8));)
+KERNEL1(k_default, StrView, StrView, const AsciiTable *t = NULL;
+        FAIL_IF(table_by_number(fx, (int32_t)byte_encoding_id(fn_encoding(fx)), &t));
+        FAIL_IF(to_ascii(fx, t, STR(a), &out->heap, &r));)
 KERNEL2(k_by_number, StrView, int32_t, StrView, const AsciiTable *t = NULL; FAIL_IF(table_by_number(fx, b, &t));
         FAIL_IF(to_ascii(fx, t, STR(a), &out->heap, &r));)
 KERNEL2(k_by_name, StrView, StrView, StrView, const AsciiTable *t = NULL; FAIL_IF(table_by_name(fx, STR(b), &t));
         FAIL_IF(to_ascii(fx, t, STR(a), &out->heap, &r));)
 
-KERNEL_LIST(ascii_kernel_list, K("to_ascii_default", k_default), K("to_ascii_enc", k_by_number),
-            K("to_ascii_encname", k_by_name))
+KERNEL_ON_BYTES(k_to_ascii, k_default)
+KERNEL_ON_BYTES(k_to_ascii_by_number, k_by_number)
+KERNEL_ON_BYTES(k_to_ascii_by_name, k_by_name)
+
+KERNEL_LIST(ascii_kernel_list, K("to_ascii_default", k_to_ascii), K("to_ascii_enc", k_to_ascii_by_number),
+            K("to_ascii_encname", k_to_ascii_by_name))

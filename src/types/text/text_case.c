@@ -68,13 +68,14 @@ static UChar32 map_character(const Collator *c, bool upper, UChar32 code)
     if (code > INT8_MAX && !collator_knows_unicode(c)) {
         return code;
     }
-    if (c != NULL && c->turkic && code == (upper ? 'i' : 'I')) {
+    if (c != NULL && c->turkic && c->encoding == NULL && code == (upper ? 'i' : 'I')) {
         return upper ? CAPITAL_DOTTED_I : SMALL_DOTLESS_I;
     }
     if (code <= INT8_MAX) {
         return code >= (upper ? 'a' : 'A') && code <= (upper ? 'z' : 'Z') ? code ^ CASE_BIT : code;
     }
-    return upper ? u_toupper(code) : u_tolower(code);
+    const UChar32 mapped = upper ? u_toupper(code) : u_tolower(code);
+    return c->encoding == NULL || byte_encoding_byte(c->encoding, (uint32_t)mapped) >= 0 ? mapped : code;
 }
 
 static bool is_in_word(const Collator *c, UChar32 code)
@@ -216,13 +217,39 @@ static Status map_in_pieces(Ctx *cx, const Collator *c, Case to, Arena *heap, St
     return st;
 }
 
+/* Puts the control character SUB for each character that the database's encoding lacks, as ICU's converters do. */
+static Status substitute_lacking(Ctx *cx, const ByteEncoding *e, Arena *heap, StrView *io_text)
+{
+    const Str text = strview_str(io_text);
+    char *p = heap_bytes(heap, text.len);
+    size_t len = 0;
+    unsigned bytes = 0;
+    if (p == NULL) {
+        return ctx_nomem(cx, text.len);
+    }
+    for (size_t at = 0; at < text.len; at += bytes) {
+        const uint32_t code = utf8_decode(text.p + at, text.len - at, &bytes);
+        len += utf8_encode(byte_encoding_byte(e, code) >= 0 ? code : 0x1a, p + len);
+        TRY(ctx_work(cx, 4));
+    }
+    return finish(cx, p, len, io_text);
+}
+
 /* ---- the functions ---- */
+
+static Status map_beyond_ascii(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    if (c == NULL || c->casing != CASING_FULL) {
+        return map_simple(cx, c, to, heap, text, out);
+    }
+    TRY(map_in_pieces(cx, c, to, heap, text, out));
+    return c->encoding != NULL ? substitute_lacking(cx, c->encoding, heap, out) : ST_OK;
+}
 
 static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
 {
-    const bool full = c != NULL && c->casing == CASING_FULL;
     if (to == TITLE) {
-        return full ? map_in_pieces(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+        return map_beyond_ascii(cx, c, to, heap, text, out);
     }
     bool all_ascii = false;
     char *p = heap_bytes(heap, text.len);
@@ -233,7 +260,7 @@ static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str tex
     if (!collator_knows_unicode(c) || (all_ascii && !c->turkic)) {
         return finish(cx, p, text.len, out);
     }
-    return full ? map_in_pieces(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+    return map_beyond_ascii(cx, c, to, heap, text, out);
 }
 
 Status collator_lower(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out_text)

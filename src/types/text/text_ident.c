@@ -1,7 +1,9 @@
 /*
  * types/text/text_ident.c: texts read as SQL reads them: parse_ident and unistr.
  */
+#include "base/try.h"
 #include "types/array/array.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 /* ---- parse_ident ---- */
@@ -160,6 +162,7 @@ static Status unistr(FnCtx *fx, Str s, Arena *heap, StrView *out)
         } else if (escape) {
             code = second ? 0x10000 + ((high & 0x3FF) << 10) + (code & 0x3FF) : code;
             high = 0;
+            TRY(byte_encoding_check_escape(fn_encoding(fx), code, err));
             n += utf8_encode(code, p + n);
         } else {
             p[n++] = s.p[i];

@@ -10,6 +10,7 @@
 
 #include "base/try.h"
 #include "types/kernels.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 static Status find_form(FnCtx *fx, Str name, const UNormalizer2 **out)
@@ -17,6 +18,10 @@ static Status find_form(FnCtx *fx, Str name, const UNormalizer2 **out)
     static const char *const names[] = {"NFC", "NFD", "NFKC", "NFKD"};
     UErrorCode code = U_ZERO_ERROR;
     unsigned i = 0;
+    if (fn_encoding(fx) != NULL) {
+        return err_set(fx->cx->err, ST_SYNTAX_ERROR,
+                       "Unicode normalization can only be performed if server encoding is UTF8");
+    }
     while (i < ARRAY_LEN(names) && (strlen(names[i]) != name.len || strncasecmp(names[i], name.p, name.len) != 0)) {
         i++;
     }

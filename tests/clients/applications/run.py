@@ -21,6 +21,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
 import server  # noqa: E402
+from clients.applications.bacula import PACKAGES as BACULA_PACKAGES, back_up_and_restore  # noqa: E402
 from clients.installs import detached, node_modules, unpacked, upstream_source  # noqa: E402
 
 FOLDER = pathlib.Path(sys.argv[2]).resolve()
@@ -235,11 +236,16 @@ def zabbix(scratch):
     assert psql(collected) == "t" and "query failed" not in log, log
 
 
+def bacula(scratch):
+    back_up_and_restore(unpacked(FOLDER / "bacula", *BACULA_PACKAGES), scratch)
+
+
 APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, pgmq, asyncpg, psycopg, mediawiki, zabbix)}}
+       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, pgmq, asyncpg, psycopg, mediawiki, zabbix,
+        bacula)}}
 
 
 def main():

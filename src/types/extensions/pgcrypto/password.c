@@ -9,6 +9,7 @@
 #include "base/minmax.h"
 #include "os/thread.h"
 #include "types/extensions/pgcrypto/pgcrypto.h"
+#include "types/text/database_bytes.h"
 
 enum { BCRYPT_COST_MAX = 16, SETTING_BYTES = 32 };
 
@@ -129,4 +130,6 @@ ROW_FN(gen_salt)
     return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "gen_salt: Unknown salt algorithm");
 }
 
-KERNEL_LIST(pgcrypto_password_kernel_list, K("pg_crypt", k_crypt), K("pg_gen_salt", k_gen_salt, FN_RANDOM))
+KERNEL_ON_BYTES(k_crypt_on_bytes, k_crypt)
+
+KERNEL_LIST(pgcrypto_password_kernel_list, K("pg_crypt", k_crypt_on_bytes), K("pg_gen_salt", k_gen_salt, FN_RANDOM))

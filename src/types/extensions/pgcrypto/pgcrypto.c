@@ -10,6 +10,7 @@
 
 #include "os/thread.h"
 #include "types/extensions/declare.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 #define THIS EXTENSION_pgcrypto
@@ -82,7 +83,10 @@ ROW_FN(random_bytes)
     return row_give(r, (Str){bytes, (size_t)n});
 }
 
-KERNEL_LIST(pgcrypto_kernel_list, K("pg_digest", k_digest), K("pg_hmac", k_hmac),
+KERNEL_ON_BYTES(k_digest_on_bytes, k_digest)
+KERNEL_ON_BYTES(k_hmac_on_bytes, k_hmac)
+
+KERNEL_LIST(pgcrypto_kernel_list, K("pg_digest", k_digest_on_bytes), K("pg_hmac", k_hmac_on_bytes),
             K("pg_random_bytes", k_random_bytes, FN_RANDOM))
 
 static const FnRow functions[] = {

@@ -9,6 +9,8 @@
 #include <zlib.h>
 
 #include "types/extensions/pgcrypto/pgp.h"
+#include "types/text/database_bytes.h"
+#include "types/text/encoding.h"
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
 
@@ -134,7 +136,12 @@ static Status give_literal(RowCall *r, const PgpOptions *o, Str body)
     if (format != 't' && format != 'u') {
         return crypto_fail(r->cx, "Not text data");
     }
-    TRY(check_utf8(r->cx->err, body));
+    if (fn_encoding(r->fx) == NULL) {
+        TRY(check_utf8(r->cx->err, body));
+    } else {
+        size_t chars = 0;
+        TRY(encoding_verify(r->cx, byte_encoding_id(fn_encoding(r->fx)), body, &chars));
+    }
     for (const char *cr = NULL; o->converts_crlf && (cr = memmem(body.p, body.len, "\r\n", 2)) != NULL;) {
         const size_t len = (size_t)(cr - body.p);
         strbuf_append(&r->text, body.p, len);
@@ -207,5 +214,8 @@ ROW_FN(key_id)
     return ST_OK;
 }
 
-KERNEL_LIST(pgcrypto_pgp_read_kernel_list, K("pgp_sym_decrypt", k_sym_decrypt), K("pgp_pub_decrypt", k_pub_decrypt),
-            K("pgp_key_id", k_key_id))
+KERNEL_ON_BYTES(k_sym_decrypt_on_bytes, k_sym_decrypt)
+KERNEL_ON_BYTES(k_pub_decrypt_on_bytes, k_pub_decrypt)
+
+KERNEL_LIST(pgcrypto_pgp_read_kernel_list, K("pgp_sym_decrypt", k_sym_decrypt_on_bytes),
+            K("pgp_pub_decrypt", k_pub_decrypt_on_bytes), K("pgp_key_id", k_key_id))

@@ -6,6 +6,7 @@
 
 #include "os/thread.h"
 #include "types/extensions/pgcrypto/pgp.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
 static Status with_crlf(RowCall *r, Str *io)
@@ -149,5 +150,8 @@ ROW_FN(pub_encrypt)
     return put_data(r, &o, session.key);
 }
 
-KERNEL_LIST(pgcrypto_pgp_write_kernel_list, K("pgp_sym_encrypt", k_sym_encrypt, FN_RANDOM),
-            K("pgp_pub_encrypt", k_pub_encrypt, FN_RANDOM))
+KERNEL_ON_BYTES(k_sym_encrypt_on_bytes, k_sym_encrypt)
+KERNEL_ON_BYTES(k_pub_encrypt_on_bytes, k_pub_encrypt)
+
+KERNEL_LIST(pgcrypto_pgp_write_kernel_list, K("pgp_sym_encrypt", k_sym_encrypt_on_bytes, FN_RANDOM),
+            K("pgp_pub_encrypt", k_pub_encrypt_on_bytes, FN_RANDOM))

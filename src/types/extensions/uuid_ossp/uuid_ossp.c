@@ -4,6 +4,7 @@
 #include "os/thread.h"
 #include "types/extensions/declare.h"
 #include "types/extensions/row.h"
+#include "types/text/database_bytes.h"
 #include "types/text/digest.h"
 
 #define THIS EXTENSION_uuid_ossp
@@ -62,9 +63,12 @@ ROW_FN(v5)
     return from_name(r, "sha1", 5);
 }
 
+KERNEL_ON_BYTES(k_v3_on_bytes, k_v3)
+KERNEL_ON_BYTES(k_v5_on_bytes, k_v5)
+
 KERNEL_LIST(uuid_ossp_kernel_list, K("uuid_nil", k_nil), K("uuid_ns_dns", k_ns_dns), K("uuid_ns_url", k_ns_url),
             K("uuid_ns_oid", k_ns_oid), K("uuid_ns_x500", k_ns_x500), K("uuid_generate_v1", k_v1, FN_RANDOM),
-            K("uuid_generate_v3", k_v3), K("uuid_generate_v5", k_v5))
+            K("uuid_generate_v3", k_v3_on_bytes), K("uuid_generate_v5", k_v5_on_bytes))
 
 static const FnRow functions[] = {
     IMMUTABLE(0, "uuid_nil", "uuid_nil", OID_UUID, NO_ARGS),
