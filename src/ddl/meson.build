@@ -23,6 +23,7 @@ ddl_sources = files(
   'extension/install.c',
   'extension/row.c',
   'extension/script.c',
+  'extension/shipped_versions.c',
   'foreign/options.c',
   'foreign/server.c',
   'foreign/table.c',

@@ -163,7 +163,7 @@ def pg_stat_activity_has_the_query_id():
 def the_extension_is_created_dumped_and_dropped():
     installed = "select installed_version from pg_available_extensions where name = 'pg_stat_statements'"
     assert sqlstate(server.connect("ann"), "create extension pg_stat_statements") == "42501"
-    assert sqlstate(admin, "create extension pg_stat_statements version '1.4'") == "22023"
+    assert sqlstate(admin, "create extension pg_stat_statements version '1.3'") == "22023"
     admin.query("create extension pg_stat_statements with schema public")
     assert sqlstate(admin, "create extension pg_stat_statements") == "42710"
     admin.query("create view slowest as select query from pg_stat_statements order by max_exec_time desc limit 3")

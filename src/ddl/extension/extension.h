@@ -63,4 +63,7 @@ STATUS extension_find_row(Ddl *d, Str name, CatRow *out_row);
  */
 STATUS extension_open(Ddl *d, Str name, LockMode mode, CatRow *out_row);
 
+/* Returns whether one of PostgreSQL 13 to 18 can install this version of an extension that has had several. */
+bool extension_version_is_shipped(const char *extension, const char *version);
+
 #endif

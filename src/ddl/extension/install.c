@@ -200,8 +200,14 @@ static Status choose_version(Ddl *d, const ExtensionControl *c, Str given, const
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "version to install must be specified");
     }
     if (c->built_in != NULL && strcmp(*out_version, c->default_version) != 0) {
-        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "extension \"%s\" is available only in version \"%s\"",
-                        c->name, c->default_version);
+        if (!extension_version_is_shipped(c->name, *out_version)) {
+            return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "extension \"%s\" is available only in version \"%s\"",
+                            c->name, c->default_version);
+        }
+        session_notice(d->s, "NOTICE", ST_OK, NULL,
+                       "extension \"%s\" is built in, and has version \"%s\" in place of \"%s\"", c->name,
+                       c->default_version, *out_version);
+        *out_version = c->default_version;
     }
     return extension_check_name(d->cx->err, "extension version", str_from(*out_version));
 }
@@ -336,6 +342,9 @@ Status ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q)
     TRY(needs_supplement(&x, &is_incomplete));
     if (is_incomplete) {
         return apply_supplement(&x, "update");
+    }
+    if (strcmp(version, installed) == 0 && given.p != NULL && strcmp(given.p, version) != 0) {
+        return ST_OK; /* choose_version has sent the notice. */
     }
     if (strcmp(version, installed) == 0) {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "version \"%s\" of extension \"%s\" is already installed", version,
