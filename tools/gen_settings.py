@@ -39,7 +39,7 @@ AFFECTS_PLANS = {'seq_page_cost', 'random_page_cost', 'cpu_tuple_cost', 'cpu_ind
                  'enable_seqscan', 'enable_indexscan', 'enable_indexonlyscan', 'enable_bitmapscan', 'enable_tidscan', 'enable_hashjoin',
                  'enable_nestloop', 'enable_mergejoin', 'enable_hashagg', 'enable_sort', 'enable_incremental_sort', 'enable_memoize',
                  'TimeZone', 'DateStyle', 'IntervalStyle', 'xmloption', 'xmlbinary', 'bytea_output', 'lc_monetary', 'extra_float_digits',
-                 'default_text_search_config'}
+                 'default_text_search_config', 'isn.weak'}
 # name, type, context, unit, category, description, boot value, min, max, enum words
 MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Settings', 'Reporting and Logging / Where to Log',
                               'Client Connection Defaults / Statement Behavior')
@@ -187,6 +187,9 @@ OWN = [
     ('ivfflat.iterative_scan', 'enum', 'user', '', CLIENT, NO_SEARCH_LIMIT, 'off', 0, 0, 'off,relaxed_order'),
     ('ivfflat.max_probes', 'integer', 'user', '', CLIENT, NO_SEARCH_LIMIT, '32768', 1, 32768, None),
     ('ivfflat.probes', 'integer', 'user', '', CLIENT, 'Trades time for recall in the searches of ivfflat indexes.', '1', 1, 32768, None),
+
+    ('isn.weak', 'bool', 'user', '', CLIENT, 'Accepts product numbers with a wrong check digit, and marks them.',
+     'off', 0, 0, None),
 
     ('pg_trgm.similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operator %.', '0.3', 0, 1, None),
     ('pg_trgm.word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <% and %>.', '0.6', 0, 1, None),

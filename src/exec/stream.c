@@ -10,6 +10,8 @@
 #include "exec/long_values/computed.h"
 #include "exec/scan/late_rows.h"
 #include "exec/switch/meter.h"
+#include "os/thread.h"
+#include "types/sample.h"
 
 /* ---- input that is worked off in parts ---- */
 
@@ -270,6 +272,7 @@ typedef struct LimitState {
     bool known;    /* skip and left have been computed */
     uint64_t skip; /* rows still to be skipped */
     uint64_t left; /* rows still to be given; UINT64_MAX = all */
+    int64_t deadline_us; /* of a limit in time (types/sample.h), by os_monotonic_us; 0 = none */
     OpExprs ties;  /* WITH TIES: */
     KeyChanges changes;
     uint8_t *marks;
@@ -332,6 +335,13 @@ static Status limit_value(Op *op, OpExprs *x, Status negative, const char *what,
     return ST_OK;
 }
 
+static bool limits_time(const Op *op)
+{
+    const PhysicalExprs *count = &op->node->u.limit.count;
+    const FnRow *fn = count->n > 0 && count->exprs[0]->kind == EXPR_CALL ? count->exprs[0]->u.call->call.fn : NULL;
+    return fn != NULL && fn->oid == FUNCTION_SAMPLE_TIME;
+}
+
 static Status limit_values(Op *op)
 {
     LimitState *s = op->state;
@@ -340,6 +350,9 @@ static Status limit_values(Op *op)
     Status st = limit_value(op, &s->offset, ST_INVALID_ROW_COUNT_IN_RESULT_OFFSET_CLAUSE, "OFFSET", &s->skip);
     if (st == ST_OK) {
         st = limit_value(op, &s->count, ST_INVALID_ROW_COUNT_IN_LIMIT_CLAUSE, "LIMIT", &s->left);
+    }
+    if (st == ST_OK && UNLIKELY(limits_time(op))) {
+        s->deadline_us = os_monotonic_us() + sample_time_flip((int64_t)s->left);
     }
     s->known = st == ST_OK;
     return st;
@@ -410,6 +423,10 @@ static Status limit_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     uint32_t skip = s->skip < n ? (uint32_t)s->skip : n;
     s->skip -= skip;
     n -= skip;
+    if (n == 0 && UNLIKELY(s->deadline_us != 0) && os_monotonic_us() >= s->deadline_us) {
+        *out_answer = EXEC_DONE;
+        return ST_OK;
+    }
     if (n == 0) {
         op->child[0]->wanted = limit_wants(op);
         *out_answer = EXEC_INPUT;

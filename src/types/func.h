@@ -79,6 +79,7 @@ typedef struct SessionFacts {
     bool xml_hex;              /* xmlbinary = hex */
     bool bytea_escape;         /* bytea_output = escape */
     bool dollar_currency;      /* lc_monetary is en_US; otherwise C, whose symbol is a blank */
+    bool isn_weak;             /* the setting isn.weak */
     int8_t extra_float_digits; /* -15..3 */
     uint8_t postgres_version;  /* 15 to 18: whose catalogs a client is shown */
     bool has_older_nodes;      /* of release 0.2, in the cluster: no value may be made that they cannot read */

@@ -5,6 +5,7 @@
 
 #include "base/rng.h"
 #include "types/kernels.h"
+#include "types/sample.h"
 
 enum { TABLE, ADDRESS, BY_PAGE, PERCENT, SEED };
 enum { CTID_SLOT_BITS = 16 };
@@ -80,5 +81,22 @@ KERNEL_FN(k_sample_size)
     return ST_OK;
 }
 
+KERNEL_FN(k_sample_time)
+{
+    const double longest_us = 0x1p60;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        if (vec_is_null(args[0], row)) {
+            return err_set(fx->cx->err, ST_INVALID_TABLESAMPLE_ARGUMENT, "TABLESAMPLE parameter cannot be null");
+        }
+        const double time_ms = *(const double *)vec_at(args[0], row);
+        if (time_ms < 0 || isnan(time_ms)) {
+            return err_set(fx->cx->err, ST_INVALID_TABLESAMPLE_ARGUMENT, "sample collection time must not be negative");
+        }
+        ((int64_t *)out->data)[row] = sample_time_flip((int64_t)fmin(time_ms * 1000, longest_us));
+    }
+    return ST_OK;
+}
+
 KERNEL_LIST(sample_kernel_list, K("rustdb_is_sampled", k_is_sampled), K("rustdb_sample_rank", k_sample_rank),
-            K("rustdb_sample_size", k_sample_size))
+            K("rustdb_sample_size", k_sample_size), K("rustdb_sample_time", k_sample_time, FN_READS_CLOCK))

@@ -118,6 +118,7 @@ wire_scripts = [
   'test_extension_files',
   'test_jobs',
   'test_reader_limits',
+  'test_small_extensions',
   'test_snapshots',
   'test_stat_statements',
   'test_table_statistics',

@@ -8,7 +8,13 @@
 #include "catalog/upgrade/features.h"
 #include "types/extensions/extension.h"
 
-typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, BY_COUNT } Method;
+typedef enum Method { NO_METHOD, BERNOULLI, SYSTEM, BY_COUNT, BY_TIME } Method;
+
+/* The source of a handler names the function that makes the count of the method's LIMIT. */
+static Method method_of_handler(Oid handler)
+{
+    return strcmp(fn_by_oid(handler)->src, "rustdb_sample_time") == 0 ? BY_TIME : BY_COUNT;
+}
 
 Status sample_method_handler(Binder *b, Str method, Oid *out_function, CatObject *out_schema)
 {
@@ -34,7 +40,7 @@ static Status read_method(Binder *b, const AstTableSample *sample, Method *out)
     const char *home = of_extension.oid != 0 ? of_extension.name : "pg_catalog";
     *out = str_eq(name, STR_LIT("system"))                            ? SYSTEM
            : str_eq(name, STR_LIT("bernoulli"))                       ? BERNOULLI
-           : handler != 0 && (of_extension.oid != 0 || b->stored > 0) ? BY_COUNT
+           : handler != 0 && (of_extension.oid != 0 || b->stored > 0) ? method_of_handler(handler)
                                                                       : NO_METHOD;
     if (*out == NO_METHOD || (b->stored == 0 && schema.p != NULL && !str_eq(schema, str_from(home)))) {
         return bind_error(b, sample->node.location, ST_UNDEFINED_OBJECT, "tablesample method %s does not exist",
@@ -110,7 +116,7 @@ Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem 
                           "TABLESAMPLE clause can only be applied to tables and materialized views");
     }
     TRY(read_method(b, sample, &method));
-    if (method == BY_COUNT && sample->repeatable != NULL) {
+    if ((method == BY_COUNT || method == BY_TIME) && sample->repeatable != NULL) {
         return bind_error(b, sample->node.location, ST_FEATURE_NOT_SUPPORTED,
                           "tablesample method %s does not support REPEATABLE",
                           sample->method.items[sample->method.count - 1].p);
@@ -118,10 +124,15 @@ Status bind_sample(Binder *b, Scope *s, const AstTableSample *sample, RangeItem 
     TRY(b->stored == 0 && b->c.view != NULL
             ? feature_require(b->c.view->catalog, FEATURE_TABLESAMPLE, "TABLESAMPLE", b->cx->err)
             : ST_OK);
-    TRY(bind_once(b, s, sample->args.items[0], method == BY_COUNT ? OID_INT8 : OID_FLOAT4, "TABLESAMPLE", &args[SIZE]));
+    const Oid size_type = method == BY_COUNT ? OID_INT8 : method == BY_TIME ? OID_FLOAT8 : OID_FLOAT4;
+    TRY(bind_once(b, s, sample->args.items[0], size_type, "TABLESAMPLE", &args[SIZE]));
     TRY(bind_once(b, s, sample->repeatable, OID_FLOAT8, "REPEATABLE", &args[SEED]));
     if (b->notes != NULL) {
         return note_sample(b, sample, args[SIZE], args[SEED]);
+    }
+    if (method == BY_TIME) {
+        TRY(bind_logical(b, LOGICAL_LIMIT, *io_rows, NULL, io_rows));
+        return bind_call(b, "rustdb_sample_time", &args[SIZE], 1, -1, &(*io_rows)->u.limit.count);
     }
     const uint32_t n_uses = b->uses.n;
     TRY(scope_system_column(b, s, item, "tableoid", -1, &args[TABLE], &found));

@@ -1,6 +1,7 @@
 /*
  * bind/range/sample.h: TABLESAMPLE, as a filter on a hash of the row's address or page.
- * An extension's method takes a number of rows, those with the lowest hashes. Private.
+ * An extension's method takes a number of rows, those with the lowest hashes, or else the rows that are read in a given
+ * time (types/sample.h). Private.
  */
 #ifndef RDB_BIND_RANGE_SAMPLE_H
 #define RDB_BIND_RANGE_SAMPLE_H

@@ -167,6 +167,7 @@ void facts_from_settings(Session *s)
     f->trigram_thresholds[TRIGRAM_WHOLE] = setting_real(v, SETTING_pg_trgm_similarity_threshold);
     f->trigram_thresholds[TRIGRAM_WORD] = setting_real(v, SETTING_pg_trgm_word_similarity_threshold);
     f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
+    f->isn_weak = setting_on(v, SETTING_isn_weak);
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
     f->postgres_version = (uint8_t)setting_postgres_version(v);
     c->statement_timeout_us = session_is_automatic(s) ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */

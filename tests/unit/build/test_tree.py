@@ -95,7 +95,7 @@ def functions_declare_their_properties() -> None:
         "catalog/method/classes.c": 1, "catalog/objects/trigger.c": 1, "ddl/routine/function.c": 1, "expr/compile.c": 1,
         "expr/deparse.c": 1, "plan/build_select.c": 1, "plan/build_window.c": 1, "plan/cost/cost.c": 2,
         "plan/scan/distance_form.c": 2, "plan/scan/scan_nearest.c": 1, "plan/selectivity.c": 1,
-        "plan/shard/ctids.c": 1, "plpgsql/array.c": 1, "plpgsql/scalar.c": 3,
+        "exec/stream.c": 1, "plan/shard/ctids.c": 1, "plpgsql/array.c": 1, "plpgsql/scalar.c": 3,
         "session/trigger/builtin.c": 1, "sysinfo/keys/manage.c": 1, "sysinfo/restore_statistics.c": 1,
     }
     pattern = re.compile(
