@@ -40,7 +40,7 @@ HARMLESS = {
         huge_page_size huge_pages maintenance_io_concurrency maintenance_work_mem max_locks_per_transaction
         max_pred_locks_per_page max_pred_locks_per_relation max_pred_locks_per_transaction max_stack_depth
         min_dynamic_shared_memory remove_temp_files_after_crash shared_buffers shared_memory_type
-        temp_buffers temp_tablespaces"""),
+        temp_buffers"""),
     "Damaged pages": ("A page with a wrong checksum is an error all the same. `zero_damaged_pages` skips it.",
                       "ignore_checksum_failure"),
     "Write-ahead log": ("The log is always synced and pages are always protected against torn writes, whatever these "
@@ -62,9 +62,9 @@ HARMLESS = {
         recovery_target_timeline recovery_target_xid restore_command wal_keep_size wal_level
         wal_receiver_create_temp_slot"""),
     "Features that are not there": ("Whatever they would affect answers an error, or does not exist: GIN's pending "
-                                    "list and partial answers, tablespaces, loaded libraries, commit timestamps, "
+                                    "list and partial answers, loaded libraries, commit timestamps, "
                                     "changes of catalogs, Kerberos, user name maps and encrypted keys.", """
-        allow_in_place_tablespaces allow_system_table_mods
+        allow_system_table_mods
         dynamic_library_path extension_destdir gin_fuzzy_search_limit gin_pending_list_limit ident_file
         krb_caseins_users krb_server_keyfile ssl_passphrase_command
         ssl_passphrase_command_supports_reload track_commit_timestamp"""),

@@ -6,6 +6,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
 #include "catalog/objects/foreign.h"
+#include "catalog/objects/constraint.h"
 #include "catalog/objects/libraries.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
@@ -331,7 +332,8 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     CatRow class_row;
     StorageRow s;
     x->oid = cat_get_oid(&r[pg_index_indexrelid]);
-    x->unique = r[pg_index_indisunique].u8 != 0;
+    x->is_temporal = r[pg_index_indisunique].u8 != 0 && r[pg_index_indisexclusion].u8 != 0;
+    x->unique = r[pg_index_indisunique].u8 != 0 && !x->is_temporal;
     x->primary = r[pg_index_indisprimary].u8 != 0;
     x->valid = r[pg_index_indisvalid].u8 != 0;
     x->ready = r[pg_index_indisready].u8 != 0;
@@ -445,6 +447,8 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     c->deferrable = r[pg_constraint_condeferrable].u8 != 0;
     c->deferred = r[pg_constraint_condeferred].u8 != 0;
     c->validated = r[pg_constraint_convalidated].u8 != 0;
+    c->not_enforced = cat_row_is_not_enforced(r);
+    c->has_period = c->type != 'x' && r[pg_constraint_conexclop].state != HEAP_NULL;
     c->no_inherit = r[pg_constraint_connoinherit].u8 != 0;
     c->is_local = r[pg_constraint_conislocal].u8 != 0;
     c->inherited = (int16_t)r[pg_constraint_coninhcount].u32;
@@ -463,7 +467,8 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
         st = keep_int2s(l, &r[pg_constraint_confkey], &c->n_ref_keys, &c->ref_keys);
     }
     if (c->type != 'f') {
-        return st == ST_OK && c->type == 'x' ? load_exclusion(l, &r[pg_constraint_conexclop], c->index) : st;
+        const bool excludes = c->type == 'x' || c->has_period;
+        return st == ST_OK && excludes ? load_exclusion(l, &r[pg_constraint_conexclop], c->index) : st;
     }
     l->rel->has_foreign_key = true;
     c->on_update = (char)r[pg_constraint_confupdtype].u8;

@@ -12,6 +12,7 @@
 #include "ddl/object_class.h"
 #include "ddl/publication/publication.h"
 #include "ddl/publication/subscription.h"
+#include "ddl/tablespace/tablespace.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/type/range_type.h"
 #include "ddl/routine/routine_ddl.h"
@@ -31,6 +32,14 @@ static const char *alter_table_name(const AstNode *tree)
     case AST_OBJECT_FOREIGN_TABLE: return "ALTER FOREIGN TABLE";
     default: return "ALTER TABLE";
     }
+}
+
+static const char *move_all_name(const AstNode *tree)
+{
+    const AstObjectKind kind = ((const AstMoveAllStmt *)tree)->object_kind;
+    return kind == AST_OBJECT_INDEX     ? "ALTER INDEX"
+           : kind == AST_OBJECT_MATVIEW ? "ALTER MATERIALIZED VIEW"
+                                        : "ALTER TABLE";
 }
 
 static const char *create_function_name(const AstNode *tree)
@@ -121,6 +130,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_SUBSCRIPTION_STMT, AlterSubscriptionStmt, ddl_alter_subscription, "ALTER SUBSCRIPTION", NULL, 0) \
     X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
     X(ALTER_USER_MAPPING_STMT, AlterUserMappingStmt, ddl_alter_user_mapping, "ALTER USER MAPPING", NULL, 0) \
+    X(ALTER_TABLESPACE_STMT, AlterTablespaceStmt, ddl_alter_tablespace, "ALTER TABLESPACE", NULL, 0) \
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
     X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
     X(COMPOSITE_TYPE_STMT, CompositeTypeStmt, ddl_create_composite, "CREATE TYPE", NULL, 0) \
@@ -145,6 +155,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_STATS_STMT, CreateStatsStmt, ddl_create_statistics, "CREATE STATISTICS", NULL, 0) \
     X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
     X(CREATE_SUBSCRIPTION_STMT, CreateSubscriptionStmt, ddl_create_subscription, "CREATE SUBSCRIPTION", NULL, 0) \
+    X(CREATE_TABLESPACE_STMT, CreateTablespaceStmt, ddl_create_tablespace, "CREATE TABLESPACE", NULL, 0) \
     X(CREATE_TRIGGER_STMT, CreateTriggerStmt, ddl_create_trigger, "CREATE TRIGGER", NULL, 0) \
     X(CREATE_USER_MAPPING_STMT, CreateUserMappingStmt, ddl_create_user_mapping, "CREATE USER MAPPING", NULL, 0) \
     X(DEFINE_STMT, DefineStmt, define, "CREATE", define_name, 0) \
@@ -154,9 +165,11 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(DROP_STMT, DropStmt, object_drop, "DROP", NULL, 0) \
     X(DROP_SUBSCRIPTION_STMT, DropSubscriptionStmt, ddl_drop_subscription, "DROP SUBSCRIPTION", NULL, 0) \
     X(DROP_USER_MAPPING_STMT, DropUserMappingStmt, ddl_drop_user_mapping, "DROP USER MAPPING", NULL, 0) \
+    X(DROP_TABLESPACE_STMT, DropTablespaceStmt, ddl_drop_tablespace, "DROP TABLESPACE", NULL, 0) \
     X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
     X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
     X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \
+    X(MOVE_ALL_STMT, MoveAllStmt, ddl_move_all, "ALTER TABLE", move_all_name, 0) \
     X(REASSIGN_OWNED_STMT, ReassignOwnedStmt, ddl_reassign_owned, "REASSIGN OWNED", NULL, 0) \
     X(REFRESH_MATVIEW_STMT, RefreshMatViewStmt, ddl_refresh_matview, "REFRESH MATERIALIZED VIEW", NULL, 0) \
     X(REINDEX_STMT, ReindexStmt, ddl_reindex, "REINDEX", NULL, COMMAND_READS) \

@@ -10,8 +10,10 @@
 #include "catalog/other_database.h"
 #include "catalog/shard/groups.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
 #include "ddl/locale/database_locale.h"
+#include "ddl/tablespace/tablespace.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"
@@ -26,7 +28,7 @@
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
 typedef struct DatabaseOptions {
-    Str template_name;
+    Str template_name, tablespace;
     LocaleOptions locale;
     Oid owner;
     bool allow_given, template_given, limit_given;
@@ -72,10 +74,11 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
         out->template_given = true;
         return ddl_option_bool(d, e, &out->is_template);
     }
+    if (str_eq(name, STR_LIT("tablespace"))) {
+        return e->arg != NULL ? ddl_option_text(d, e, &out->tablespace) : ST_OK;
+    }
     if (!create) {
-        return str_eq(name, STR_LIT("tablespace"))
-                   ? ddl_unsupported(d, -1, "ALTER DATABASE SET TABLESPACE")
-                   : ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
+        return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
     }
     bool is_default = e->arg == NULL;
     TRY(ddl_option_text(d, e, &text));
@@ -89,11 +92,6 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
     if (locale_option(&out->locale, name) != NULL) {
         *locale_option(&out->locale, name) = is_default ? (Str){0} : text;
         return ST_OK;
-    }
-    if (str_eq(name, STR_LIT("tablespace"))) {
-        return is_default || str_eq(text, STR_LIT("pg_default"))
-                   ? ST_OK
-                   : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", text.p);
     }
     if (str_eq(name, STR_LIT("strategy"))) { /* how the copy is logged; there is one way */
         return str_eq_ascii_nocase(text, STR_LIT("wal_log")) || str_eq_ascii_nocase(text, STR_LIT("file_copy"))
@@ -363,6 +361,15 @@ static Status set_columns(Ddl *d, Oid database, const CatSet *sets, unsigned n)
     return cat_set(d->cx, d->v, CAT_pg_database, &row, sets, n);
 }
 
+/* Without a name the database gets the tablespace of `model`, which any role may use. */
+static Status set_tablespace(Ddl *d, Oid database, Str name, Oid model)
+{
+    Oid oid = 0;
+    TRY(catalog_database_tablespace(d->cx, d->v, model, &oid));
+    TRY(name.p != NULL ? tablespace_open(d, name, oid, &oid) : object_lock(d, &TABLESPACE_CLASS, oid, LOCK_ACCESS_SHARE));
+    return set_columns(d, database, &(CatSet){pg_database_dattablespace, cat_oid(oid)}, 1);
+}
+
 Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
 {
     DatabaseOptions o = {.owner = d->s->role};
@@ -382,6 +389,7 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
     TRY(projections_copied(d->s, from, oid));
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
+    TRY(set_tablespace(d, oid, o.tablespace, from));
     if (from != 0) {
         NewCopy copy = {d, from, {NAME_COPY, oid, o.template_name.len > 0 ? o.template_name.p : "template1", q->name.p}};
         TRY(catalog_with_new_database(d->cx, d->v, oid, finish_copy, &copy));
@@ -448,7 +456,12 @@ Status database_alter(Ddl *d, const AstAlterDatabaseStmt *q)
     if (o.allow_given && !o.allow_connections && db.oid == d->v->database) {
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "cannot disallow connections for current database");
     }
-    return update_row(d, db.oid, &o, (Str){0}, 0);
+    TRY(update_row(d, db.oid, &o, (Str){0}, 0));
+    if (o.tablespace.p != NULL) {
+        TRY(feature_require(d->v->catalog, FEATURE_TABLESPACES, o.tablespace.p, d->cx->err));
+        TRY(set_tablespace(d, db.oid, o.tablespace, db.oid));
+    }
+    return ST_OK;
 }
 
 Status database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q)

@@ -2,6 +2,7 @@
  * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
  */
 #include "base/sort.h"
+#include "catalog/objects/constraint.h"
 #include "ddl/ddl_int.h"
 #include "ddl/table/history.h"
 #include "ddl/partition/hierarchy.h"
@@ -339,17 +340,22 @@ static int by_table(const void *a, const void *b, void *unused)
     return (*(const Oid *)a > *(const Oid *)b) - (*(const Oid *)a < *(const Oid *)b);
 }
 
-/* [rel->n_references], the oldest first. */
-static Status referencing_tables(Ddl *d, const CatRelation *rel, Oid **out)
+/* The tables of the enforced foreign keys that reference `rel`, the oldest first. */
+static Status referencing_tables(Ddl *d, const CatRelation *rel, Oid **out, uint16_t *out_n)
 {
     *out = ARENA_ARRAY(d->cx->arena, Oid, rel->n_references + 1U);
     if (*out == NULL) {
         return ctx_nomem(d->cx, rel->n_references * sizeof(Oid));
     }
+    *out_n = 0;
     for (uint16_t k = 0; k < rel->n_references; k++) {
-        (*out)[k] = rel->references[k].table;
+        bool is_enforced = false;
+        TRY(catalog_is_enforced(d->cx, d->v, rel->references[k].constraint, &is_enforced));
+        if (is_enforced) {
+            (*out)[(*out_n)++] = rel->references[k].table;
+        }
     }
-    return sort_array(d->cx, *out, rel->n_references, sizeof(Oid), by_table, NULL);
+    return sort_array(d->cx, *out, *out_n, sizeof(Oid), by_table, NULL);
 }
 
 /* Tables that reference one of them must be emptied with them. */
@@ -358,8 +364,9 @@ static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
     for (size_t i = 0; i < e->n; i++) {
         const CatRelation *rel = e->v[i];
         Oid *tables = NULL;
-        TRY(referencing_tables(d, rel, &tables));
-        for (uint16_t k = 0; k < rel->n_references; k++) {
+        uint16_t n = 0;
+        TRY(referencing_tables(d, rel, &tables, &n));
+        for (uint16_t k = 0; k < n; k++) {
             const CatRelation *child = NULL;
             if (is_emptied(e, tables[k])) {
                 continue;

@@ -16,6 +16,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 #include "ddl/table/history.h"
+#include "ddl/tablespace/tablespace.h"
 #include "incremental/projection/projection.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
@@ -129,6 +130,7 @@ STATUS ddl_create_matview(Ddl *d, const AstCreateTableAsStmt *q, char out_tag[TA
     const CatViewNew view = {.kind = 'm', .text = def.text, .columns = columns, .n_columns = def.columns.n};
     TRY(catalog_create_view(d->cx, d->v, schema, into->relation->name, &view, &oid));
     TRY(default_acl_of_relation(d, 'r', oid, schema));
+    TRY(tablespace_place_leniently(d, oid, into->tablespace));
     TRY(ddl_set_options(d, oid, 'm', &into->options, false));
     TRY(ddl_view_depends(d, oid, &def));
     TRY(ddl_view_check(d, oid));

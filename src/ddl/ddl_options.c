@@ -14,6 +14,7 @@
 #include "ddl/index/index.h"
 #include "ddl/table/history.h"
 #include "ddl/shard/place.h"
+#include "ddl/tablespace/tablespace.h"
 #include "incremental/projection/projection.h"
 #include "types/array/array.h"
 
@@ -21,7 +22,7 @@ typedef struct OptionDef {
     const char *name;
     OptionType type;
     double min, max;
-    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns. Indexes have IndexOptions */
+    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns, 's': tablespaces. Indexes have IndexOptions */
 } OptionDef;
 
 static const OptionDef option_defs[] = {
@@ -57,6 +58,10 @@ static const OptionDef option_defs[] = {
     {"security_barrier", OPTION_BOOL, 0, 1, "v"},
     {"security_invoker", OPTION_BOOL, 0, 1, "v"},
     {"check_option", OPTION_CHECK, 0, 0, "v"},
+    {"seq_page_cost", OPTION_REAL, 0, DBL_MAX, "s"},
+    {"random_page_cost", OPTION_REAL, 0, DBL_MAX, "s"},
+    {"effective_io_concurrency", OPTION_INT, 0, 1000, "s"},
+    {"maintenance_io_concurrency", OPTION_INT, 0, 1000, "s"},
     {"n_distinct", OPTION_REAL, -1, DBL_MAX, "a"},
     {"n_distinct_inherited", OPTION_REAL, -1, DBL_MAX, "a"},
     {"pg_attver", OPTION_REAL, 0, DBL_MAX, "a"}, /* PostgreSQL 15.20 sets it, and an older pg_dump writes it out */
@@ -166,7 +171,7 @@ static Status check_value(Ddl *d, const OptionDef *o, Str text)
 static Status check_option(Ddl *d, const AstDefElem *e, char kind, const IndexOption *known, bool reset, Str *out_value)
 {
     if (e->name_space.p != NULL) {
-        if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a') {
+        if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a' || kind == 's') {
             return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter namespace \"%s\"",
                             e->name_space.p);
         }
@@ -334,6 +339,11 @@ STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, const IndexOption 
     HeapValue value = heap_null();
     TRY(changed_options(d, &(CatRow){0}, pg_attribute_attoptions, 'i', known, options, false, &value));
     return catalog_set_attribute(d->cx, d->v, index, attnum, pg_attribute_attoptions, value);
+}
+
+STATUS ddl_tablespace_options(Ddl *d, const CatRow *row, const AstList *options, bool reset, HeapValue *out_options)
+{
+    return changed_options(d, row, pg_tablespace_spcoptions, 's', NULL, options, reset, out_options);
 }
 
 STATUS ddl_column_distinct(Ddl *d, Oid relation, int16_t attnum, float *io_distinct)

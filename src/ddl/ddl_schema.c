@@ -2,10 +2,12 @@
  * ddl/ddl_schema.c: CREATE SCHEMA; COMMENT ON.
  */
 #include "catalog/extension/members.h"
+#include "catalog/objects/tablespace.h"
 #include "catalog/rights/authorship.h"
 #include "ddl/object_class.h"
 #include "ddl/table/not_null.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/type/domain_not_null.h"
 
 /* The relation with the new schema, where none is written; another is refused. */
 static Status place(Ddl *d, const AstRangeVar *rv, Str schema, AstRangeVar **out)
@@ -152,7 +154,7 @@ static Status put_comment(Ddl *d, const Commented *c, Str text)
 
 STATUS ddl_drop_comment(Ddl *d, Oid class_id, Oid oid)
 {
-    bool shared = class_id == CLASS_ROLE || class_id == CLASS_DATABASE;
+    bool shared = class_id == CLASS_ROLE || class_id == CLASS_DATABASE || class_id == CLASS_TABLESPACE;
     TRY(shared ? ST_OK : catalog_drop_labels(d->cx, d->v, (CatAddress){class_id, oid, 0}));
     return put_comment(d, &(Commented){.shared = shared, .class_id = class_id, .oid = oid}, (Str){0});
 }
@@ -169,7 +171,8 @@ STATUS ddl_comment_of(Ddl *d, CatAddress a, Str *out)
 
 STATUS ddl_set_comment(Ddl *d, CatAddress a, Str text)
 {
-    return put_comment(d, &(Commented){.class_id = a.class_id, .oid = a.oid, .sub = a.sub}, text);
+    const Commented object = {.shared = a.class_id == CLASS_TABLESPACE, .class_id = a.class_id, .oid = a.oid, .sub = a.sub};
+    return put_comment(d, &object, text);
 }
 
 STATUS ddl_copy_comment(Ddl *d, CatAddress from, CatAddress to)
@@ -286,6 +289,7 @@ static Status domain_constraint_comment(Ddl *d, const AstCommentStmt *q, Comment
     TRY(ddl_type_named(d, &AST_CAST(parts->items[0], TypeName, TYPE_NAME)->names, &domain));
     TRY(ddl_must_own(d, domain.oid, domain.owner, "type", domain.name));
     TRY(ddl_lock_object(d, CAT_TYPE, domain.oid, LOCK_SHARE_UPDATE_EXCLUSIVE));
+    TRY(domain_not_null_store(d, &domain, name));
     const HeapValue key[] = {cat_oid(0), cat_oid(domain.oid), cat_str(name)};
     TRY(cat_find_one(d->cx, d->v, pg_constraint_conrelid_contypid_conname_index, key, ARRAY_LEN(key), &row));
     if (row.values == NULL) {

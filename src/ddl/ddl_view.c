@@ -7,7 +7,9 @@
 #include <stdlib.h>
 
 #include "catalog/extension/members.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
+#include "ddl/type/stored_records.h"
 #include "ddl/wrong_kind.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
@@ -127,6 +129,21 @@ static Status check_column(Ddl *d, const CatColumn *old, const CatColumnNew *now
     return ST_OK;
 }
 
+/* Tables may store values of the view's row type, which get a NULL for each new column. */
+static Status grow_row_type(Ddl *d, const CatRelation *before, const CatViewNew *view)
+{
+    CatAddress stored = {0};
+    if (view->n_columns == before->n_columns || !feature_is_active(d->v->catalog, FEATURE_VIEW_ROW_COLUMNS)) {
+        return ST_OK;
+    }
+    for (uint32_t i = before->n_columns; i < view->n_columns; i++) {
+        TRY(ddl_refuse_recursion(d, view->columns[i].type, before->row_type));
+    }
+    TRY(ddl_stored_column(d, before->row_type, NULL, NULL, &stored));
+    return stored.oid != 0 ? stored_records_rewrite(d, &(RecordReshape){before->row_type, RESHAPE_NO_FIELD}, NULL, NULL)
+                           : ST_OK;
+}
+
 static Status replace(Ddl *d, Oid oid, const CatViewNew *view)
 {
     const CatRelation *rel = NULL;
@@ -146,6 +163,7 @@ static Status replace(Ddl *d, Oid oid, const CatViewNew *view)
     }
     TRY(handover_adopt_view(d, rel));
     TRY(catalog_replace_view(d->cx, d->v, rel->oid, view));
+    TRY(grow_row_type(d, rel, view));
     return catalog_set_relation(d->cx, d->v, rel->oid, pg_class_reloptions, heap_null());
 }
 

@@ -15,6 +15,7 @@
 #include "ddl/publication/publication.h"
 #include "ddl/publication/subscription.h"
 #include "ddl/role/grant_parameter.h"
+#include "ddl/tablespace/tablespace.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/routine/named.h"
 
@@ -28,6 +29,7 @@ const ObjectClass *const object_classes[] = {
     &EVENT_TRIGGER_CLASS,
     &COLLATION_CLASS,
     &LARGE_OBJECT_CLASS,
+    &TABLESPACE_CLASS,
     &TRIGGER_CLASS,
     &ROUTINE_CLASS,
     &OPERATOR_CLASS,
@@ -304,7 +306,9 @@ Status object_rename(Ddl *d, const AstRenameStmt *q)
     if (c == NULL) {
         return ddl_rename(d, q);
     }
-    if (q->relation != NULL) {
+    if (q->kind == AST_OBJECT_TABLESPACE) { /* The grammar has its name there. */
+        parts[on_table.names.count++] = q->old_name;
+    } else if (q->relation != NULL) {
         TRY(ddl_check_database(d, q->relation));
         parts[0] = q->relation->schema;
         on_table.names.count = q->relation->schema.p != NULL;
@@ -312,7 +316,7 @@ Status object_rename(Ddl *d, const AstRenameStmt *q)
         parts[on_table.names.count++] = q->old_name;
     }
     set_tag(d, "ALTER", q->kind);
-    TRY(object_open_owned(d, q->kind, q->relation != NULL ? &on_table.node : q->object, q->missing_ok,
+    TRY(object_open_owned(d, q->kind, on_table.names.count > 0 ? &on_table.node : q->object, q->missing_ok,
                           LOCK_ACCESS_EXCLUSIVE, &row));
     if (row.values == NULL) {
         return ST_OK;

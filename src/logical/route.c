@@ -102,7 +102,7 @@ static Status find_source(const Building *b, uint16_t column, uint16_t *out_sour
                    table->name);
 }
 
-static bool lists(const CatPublished *p, int16_t attnum)
+static bool lists(const CatPublished *p, int16_t attnum, bool is_generated)
 {
     uint16_t low = 0, high = p->n_columns;
     while (low < high) {
@@ -113,20 +113,18 @@ static bool lists(const CatPublished *p, int16_t attnum)
             high = middle;
         }
     }
-    return p->n_columns == 0 || (low < p->n_columns && p->columns[low] == attnum);
+    return p->n_columns == 0 ? !is_generated : (low < p->n_columns && p->columns[low] == attnum);
 }
 
 static Status add_column(Building *b, uint16_t i)
 {
     Route *r = b->route;
     const PublishedColumn *column = &r->as.columns[i];
-    const bool listed = lists(&b->published[0].how, column->attnum);
     TRY(find_source(b, i, &r->sources[i]));
-    if (b->table->columns[r->sources[i]].generated) {
-        return ST_OK;
-    }
+    const bool is_generated = b->table->columns[r->sources[i]].generated;
+    const bool listed = lists(&b->published[0].how, column->attnum, is_generated);
     for (uint32_t k = 1; k < b->n; k++) {
-        if (lists(&b->published[k].how, column->attnum) != listed) {
+        if (lists(&b->published[k].how, column->attnum, is_generated) != listed) {
             return err_set(b->d->cx->err, ST_FEATURE_NOT_SUPPORTED,
                            "cannot use different column lists for table \"%s.%s\" in different publications",
                            r->as.schema, r->as.name);

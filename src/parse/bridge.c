@@ -349,6 +349,7 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
     }
     call.filter.text = read.p;
+    call.filter.len = read.len;
     call.budget = cx->budget;
     List *tree = NULL;
     guard_hold(); /* the library's frames lie below on_report */

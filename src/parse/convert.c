@@ -20,6 +20,7 @@
 
 #include "base/try.h"
 #include "os/thread.h"
+#include "parse/constraint_words.h"
 #include "parse/convert_int.h"
 #include "parse/parse.h"
 #include "parse/scan.h"
@@ -206,6 +207,25 @@ static bool follows(const Conv *cv, const AstConstraint *d, const char *last, co
     return is_word(&s, scan_next(&s), word);
 }
 
+static bool stands_for_alter(const AstConstraint *d)
+{
+    return d->index_name.p != NULL && d->index_name.len == 0;
+}
+
+static void restore_words(const Conv *cv, AstConstraint *d)
+{
+    const size_t at = (size_t)d->node.location;
+    const ConstraintWords words = stands_for_alter(d) ? constraint_words_of_alter(cv->text, cv->len, at)
+                                                      : constraint_words(cv->text, cv->len, at);
+    d->has_period = words.has_period;
+    d->fk_ref_period = words.has_referenced_period;
+    d->sets_enforced = words.sets_enforced;
+    d->not_enforced = words.not_enforced;
+    d->sets_inherit = words.sets_inherit;
+    d->no_inherit |= words.no_inherit;
+    d->keeps_timing = stands_for_alter(d) && !words.sets_timing;
+}
+
 /* Restores what the grammar was not told (tokens.h). */
 static void restore_later_syntax(const Conv *cv, AstConstraint *d)
 {
@@ -217,6 +237,8 @@ static void restore_later_syntax(const Conv *cv, AstConstraint *d)
         d->kind = AST_CONSTRAINT_NOT_NULL;
         d->keys = AST_CAST(((const AstNullTest *)d->expr)->arg, ColumnRef, COLUMN_REF)->names;
         d->expr = NULL;
+    } else if (d->node.location > 0) { /* The grammar gives none to the node of ALTER CONSTRAINT. */
+        restore_words(cv, d);
     }
 }
 
@@ -244,6 +266,8 @@ static void restore_command(const Conv *cv, AstAlterTableCmd *d)
     if (c != NULL && c->kind == AST_CONSTRAINT_NOT_NULL) {
         d->kind = AST_ALTER_SET_NOT_NULL;
         d->name = c->keys.items[0];
+    } else if (c != NULL && stands_for_alter(c)) {
+        d->kind = AST_ALTER_ALTER_CONSTRAINT;
     }
 }
 

@@ -15,15 +15,11 @@ typedef struct Pattern {
 } Pattern;
 
 static const Pattern patterns[] = {
-    {"NOT ENFORCED", {[AT] = "not", "enforced"}},
-    {"NOT ENFORCED", {[AT - 1] = "not", "enforced"}},
-    {"ENFORCED", {[AT] = "enforced"}},
-    {"WITHOUT OVERLAPS", {[AT] = "without", "overlaps"}},
-    {"PERIOD in a foreign key", {[AT - 2] = ",", "period", "?", ")"}},
-    {"ALTER CONSTRAINT ... INHERIT", {[AT - 3] = "alter", "constraint", "?", "inherit"}},
-    {"ONLY in VACUUM", {[AT - 1] = "vacuum", "only"}},
-    {"ONLY in ANALYZE", {[AT - 1] = "analyze", "only"}},
-    {"ALTER DEFAULT PRIVILEGES ... ON LARGE OBJECTS", {[AT - 1] = "on", "large", "objects"}},
+    {"NOT ENFORCED in this place", {[AT] = "not", "enforced"}},
+    {"NOT ENFORCED in this place", {[AT - 1] = "not", "enforced"}},
+    {"ENFORCED in this place", {[AT] = "enforced"}},
+    {"WITHOUT OVERLAPS in this place", {[AT] = "without", "overlaps"}},
+    {"PERIOD in this place", {[AT - 2] = ",", "period", "?", ")"}},
 };
 
 static bool is_word(const char *text, const ScanToken *t, const char *word)

@@ -4,6 +4,7 @@ parse_sources = files(
   'bridge.c',
   'byte_escapes.c',
   'connection_secrets.c',
+  'constraint_words.c',
   'convert.c',
   'convert_enums.c',
   'deallocate.c',

@@ -34,7 +34,9 @@ void tokens_set_filter(TokenFilter *filter)
     current = filter;
     if (filter != NULL) {
         filter->place = AT_STATEMENT;
-        filter->recent[0] = filter->generated_depth = 0;
+        filter->recent[0] = filter->generated_depth = filter->first[0] = filter->first[1] = 0;
+        filter->words.n = 0;
+        filter->words.end = 0;
         queue.n = queue.next = 0;
     }
 }
@@ -104,12 +106,24 @@ static int scan_token(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t scan
     return token;
 }
 
-/* ---- VIRTUAL, NO INHERIT and RETURNING WITH ---- */
+/* ---- tokens that stand for others ---- */
+
+static bool is_hidden(YYLTYPE location)
+{
+    for (unsigned i = 0; i < current->words.n; i++) {
+        if (current->words.at[i] == (size_t)location) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static Token scan(core_yyscan_t scanner)
 {
     Token t = {0};
-    t.kind = scan_token(&t.value, queue.location, scanner);
+    do {
+        t.kind = scan_token(&t.value, queue.location, scanner);
+    } while (t.kind != 0 && is_hidden(*queue.location));
     t.location = *queue.location;
     return t;
 }
@@ -165,6 +179,52 @@ static void push_row_aliases(core_yyscan_t scanner)
     require(end == ')', scanner);
 }
 
+static bool begins_constraint(const TokenFilter *f, Token t)
+{
+    return (t.kind == CHECK || t.kind == FOREIGN || t.kind == REFERENCES || t.kind == PRIMARY || t.kind == UNIQUE) &&
+           (f->place == AT_ELEMENT || f->place == AT_REST_OF_ELEMENT) && f->depth == 0 &&
+           (size_t)t.location >= f->words.end;
+}
+
+static void push_alter(TokenFilter *f, Token alter, core_yyscan_t scanner)
+{
+    f->words = constraint_words_of_alter(f->text, f->len, (size_t)alter.location + strlen("alter"));
+    if (f->words.n == 0) {
+        push(alter);
+        return;
+    }
+    push((Token){ADD_P, alter.location, {.keyword = "add"}});
+    push(scan(scanner));
+    push(scan(scanner));
+    push((Token){UNIQUE, alter.location, {.keyword = "unique"}});
+    push((Token){USING, alter.location, {.keyword = "using"}});
+    push((Token){INDEX, alter.location, {.keyword = "index"}});
+    push_name("", alter.location);
+}
+
+static void push_large_objects(Token large, core_yyscan_t scanner)
+{
+    const Token objects = scan(scanner);
+    require(objects.kind == IDENT && strcmp(objects.value.str, "objects") == 0, scanner);
+    push((Token){TABLES, large.location, {.keyword = "tables"}});
+    push(scan(scanner));
+    push_name("", large.location);
+    push((Token){.kind = ',', .location = large.location});
+}
+
+static void push_only(Token only, core_yyscan_t scanner)
+{
+    Token name = scan(scanner);
+    require(name.kind == IDENT || name.kind >= ABORT_P, scanner);
+    name.location = only.location;
+    push(name);
+}
+
+static bool is_in_vacuum(const TokenFilter *f)
+{
+    return f->first[0] == VACUUM || f->first[0] == ANALYZE || f->first[0] == ANALYSE;
+}
+
 /* Queues the scanner's next token, or those that stand for it. */
 static void refill(TokenFilter *f, core_yyscan_t scanner)
 {
@@ -177,8 +237,22 @@ static void refill(TokenFilter *f, core_yyscan_t scanner)
                f->place == AT_REST_OF_ELEMENT && f->depth == 0) {
         require(scan(scanner).kind == INHERIT, scanner);
         push(scan(scanner));
+    } else if (t.kind == ALTER && f->alters && (f->place == AT_TABLE_NAME || f->place == AT_COMMAND)) {
+        push_alter(f, t, scanner);
+    } else if (t.kind == LARGE_P && recent[0] == ON && f->first[0] == ALTER && f->first[1] == DEFAULT) {
+        push_large_objects(t, scanner);
+    } else if (t.kind == ONLY && is_in_vacuum(f) && recent[0] != '.') {
+        push_only(t, scanner);
     } else {
         push(t);
+    }
+    if (begins_constraint(f, t)) {
+        f->words = constraint_words(f->text, f->len, (size_t)t.location);
+    }
+    if (t.kind == ';') {
+        f->first[0] = f->first[1] = 0;
+    } else if (f->first[1] == 0) {
+        f->first[f->first[0] != 0] = t.kind;
     }
     if (f->generated_depth > 0 || (t.kind == '(' && recent[0] == AS && recent[1] == ALWAYS && recent[2] == GENERATED)) {
         f->generated_depth += (t.kind == '(') - (t.kind == ')');
@@ -222,7 +296,8 @@ static TokenPlace place_after(TokenFilter *f, int token)
         return token == CREATE || token == ALTER ? AT_KIND : AT_OTHER_STATEMENT;
     case AT_KIND:
         return token == TABLE ? AT_TABLE_NAME
-               : token == UNLOGGED || token == TEMP || token == TEMPORARY || token == LOCAL || token == GLOBAL
+               : token == UNLOGGED || token == TEMP || token == TEMPORARY || token == LOCAL || token == GLOBAL ||
+                       token == FOREIGN
                    ? AT_KIND
                    : AT_OTHER_STATEMENT;
     case AT_TABLE_NAME:

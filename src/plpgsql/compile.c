@@ -1,6 +1,7 @@
 /*
  * plpgsql/compile.c: a body as a whole: its options, and the variables that it has without declaring them.
  */
+#include "catalog/objects/record_domain.h"
 #include "plpgsql/parser.h"
 
 /* ---- options ---- */
@@ -198,6 +199,11 @@ Status pl_compile(Session *s, const Routine *routine, Str source, const CatRelat
                            .integer = value_type_of(OID_INT4),
                            .bigint = value_type_of(OID_INT8),
                            .text = value_type_of(OID_TEXT)};
+    if (routine != NULL && type_is_composite(&routine->result)) {
+        Oid base = 0;
+        TRY(catalog_below_domains(&s->cx, &s->view, routine->result.domain, &base));
+        program->result_base = base != routine->result.domain ? base : 0;
+    }
     PlParser p = {.s = s,
                   .arena = s->cx.arena,
                   .program = program,

@@ -16,6 +16,7 @@ plpgsql_sources = files(
   'parse_token.c',
   'query.c',
   'raise.c',
+  'record_domain.c',
   'result.c',
   'row.c',
   'scalar.c',

@@ -352,10 +352,7 @@ static Status take_variable(PlParser *p, PlVar *var)
     var->is_constant = pl_accept(p, "constant");
     TRY(take_type(p, var));
     TRY(pl_accept(p, "collate") ? take_collation(p, var) : ST_OK);
-    if (var->shape != NULL && var->shape->composite != var->type.domain) { /* Its fields are assigned one by one. */
-        return err_set(&p->s->error, ST_FEATURE_NOT_SUPPORTED,
-                       "a variable of a domain over a composite type is not supported");
-    }
+    var->checks_domain = var->shape != NULL && var->shape->composite != var->type.domain;
     var->not_null = pl_accept(p, "not");
     TRY(var->not_null ? pl_expect(p, "null") : ST_OK);
     if (pl_accept(p, ":=") || pl_accept(p, "=") || pl_accept(p, "default")) {

@@ -46,6 +46,7 @@ typedef struct PlVar {
     const PlShape *shape; /* of a row variable; NULL for a scalar, and for a record, which takes any */
     PlRecordUses uses;
     bool is_constant, not_null;
+    bool checks_domain;    /* it is declared with a domain over a composite type, which each assignment checks */
     const PlExpr *initial; /* NULL = NULL */
     /* Of a bound cursor: */
     const PlExpr *query;
@@ -264,6 +265,7 @@ typedef struct PlProgram {
     const PlVar *found;
     const PlVar *result;                        /* $0 of a polymorphic function; NULL = none */
     const PlVar *trigger[PL_TRIGGER_VAR_COUNT]; /* NULL: the body does not name it */
+    Oid result_base; /* the composite type, if the routine returns a domain over one; otherwise 0 */
     BindConflict conflict;
     bool prints_strict_params;
     bool moves_backward; /* a FETCH or MOVE may; otherwise only SCROLL cursors keep their rows */

@@ -57,6 +57,9 @@ static Status return_row(PlRun *run, const PlRow *row)
     ExprParam *values;
     PL_SCRATCH_OR_RETURN(run, values, row->n);
     TRY(convert_row(run, row, r->n_columns > 0 ? r->column_types : &r->result, values));
+    if (run->program->result_base != 0) {
+        TRY(pl_check_record(run, &r->result, run->program->result_base, r->column_types, values, r->n_columns));
+    }
     return r->n_columns > 0 ? routine_return_row(run->s, run->call, values)
                             : routine_return_value(run->s, run->call, values);
 }
@@ -128,6 +131,9 @@ static Status return_record(PlRun *run, const PlExpr *expr)
     PlRow row = {0};
     TRY(r->n_columns > 0 ? pl_eval_row(run, expr, &value, &row) : pl_eval(run, expr, NULL, &value));
     TRY(value.v.is_null || value.type->oid == OID_RECORD ? ST_OK : not_composite(run));
+    if (value.v.is_null && run->program->result_base != 0) {
+        TRY(pl_check_record(run, &r->result, run->program->result_base, NULL, NULL, 0));
+    }
     if (value.v.is_null || r->n_columns == 0) {
         return routine_return_value(run->s, run->call, &value.v);
     }

@@ -386,6 +386,17 @@ STATUS pl_row_of_record(PlRun *run, const PlValue *record, PlRow *out_row);
  */
 STATUS pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *out_row);
 
+/* record_domain.c */
+
+/*
+ * Checks a record against `domain`, which is a domain over the composite type `base`. The `n` values have the types of
+ * the attributes of that. `values` is NULL for the null record.
+ */
+STATUS pl_check_record(PlRun *run, const ValueType *domain, Oid base, const ValueType *types, const ExprParam *values,
+                       uint32_t n);
+/* Checks the value that a variable has against its domain, if it has PlVar.checks_domain. */
+STATUS pl_check_variable(PlRun *run, const PlVar *var);
+
 /* used_fields.c */
 
 /*

@@ -6,7 +6,7 @@
 /* Parameters, NEW and OLD are declared before FOUND. */
 static bool uses_all_fields(const PlRun *run, const PlVar *var)
 {
-    return var->number < run->program->found->number || var->uses.n_whole > var->uses.n_returned;
+    return var->number < run->program->found->number || var->uses.n_whole > var->uses.n_returned || var->checks_domain;
 }
 
 static bool uses_column(const PlRun *run, const PlVar *var, const PlRow *row, uint32_t i)

@@ -233,7 +233,7 @@ static Status store_row(PlRun *run, const PlVar *var, const PlRow *row)
         }
         TRY(store(run, &record->fields[i], &shape->types[i], &value));
     }
-    return ST_OK;
+    return pl_check_variable(run, var);
 }
 
 /* `row` is set if the value is a record that is not NULL, or has a composite type. */
@@ -241,7 +241,8 @@ static Status store_record(PlRun *run, const PlVar *var, const PlValue *value, c
 {
     if (value->v.is_null) {
         TRY(check_not_null(run, var, true));
-        return pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? pl_declared_shape(run, var) : row->shape);
+        TRY(pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? pl_declared_shape(run, var) : row->shape));
+        return pl_check_variable(run, var);
     }
     if (value->type->oid == OID_RECORD) {
         return store_row(run, var, row);
@@ -266,7 +267,7 @@ Status pl_assign(PlRun *run, const PlTarget *target, const PlValue *value)
         TRY(find_assigned_field(run, target, &field));
         TRY(store(run, &variable->fields[field], &variable->shape->types[field], value));
         note_assigned(variable);
-        return ST_OK;
+        return pl_check_variable(run, var);
     }
     if (pl_is_record(var)) {
         PlRow row = {0};
@@ -311,7 +312,8 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
         const ValueType *type = &variable->shape->types[field];
         TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, &variable->fields[field], &value));
         note_assigned(variable);
-        return pl_cell_set(run, &variable->fields[field], type, &value.v);
+        TRY(pl_cell_set(run, &variable->fields[field], type, &value.v));
+        return pl_check_variable(run, var);
     }
     if (part != NULL) {
         return err_set(&run->s->error, ST_DATATYPE_MISMATCH,

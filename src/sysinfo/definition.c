@@ -239,7 +239,7 @@ static Status put_index(IndexText *t, StrBuf *sb)
 {
     const CatIndex *x = t->index;
     bool found;
-    strbuf_printf(sb, "CREATE %sINDEX ", x->unique ? "UNIQUE " : "");
+    strbuf_printf(sb, "CREATE %sINDEX ", x->unique || x->is_temporal ? "UNIQUE " : "");
     catalog_quote(str_from(x->name), sb);
     strbuf_puts(sb, t->table->partitioning != NULL ? " ON ONLY " : " ON ");
     if (!t->pretty) {
@@ -297,13 +297,17 @@ SYS_SQL_FN(get_indexdef)
 
 /* ---- constraints ---- */
 
-static void put_columns(const CatRelation *rel, const int16_t *keys, unsigned n, StrBuf *sb)
+/* `period` is the constraint if the last column is its period, and otherwise NULL. */
+static void put_columns(const CatRelation *rel, const int16_t *keys, unsigned n, const CatConstraint *period,
+                        StrBuf *sb)
 {
     strbuf_putc(sb, '(');
     for (unsigned i = 0; i < n; i++) {
         strbuf_puts(sb, i > 0 ? ", " : "");
+        strbuf_puts(sb, i + 1 == n && period != NULL && period->type == 'f' ? "PERIOD " : "");
         (void)put_column(rel, keys[i], sb);
     }
+    strbuf_puts(sb, period != NULL && period->type != 'f' ? " WITHOUT OVERLAPS" : "");
     strbuf_putc(sb, ')');
 }
 
@@ -326,11 +330,11 @@ static Status put_foreign_key(SysRow *r, const CatRelation *rel, const CatConstr
     const char *on_update = action((char)row[pg_constraint_confupdtype].u8);
     const char *on_delete = action((char)row[pg_constraint_confdeltype].u8);
     strbuf_puts(sb, "FOREIGN KEY ");
-    put_columns(rel, k->keys, k->n_keys, sb);
+    put_columns(rel, k->keys, k->n_keys, k->has_period ? k : NULL, sb);
     strbuf_puts(sb, " REFERENCES ");
     TRY(catalog_relation_text(r->cx, r->view, k->ref_table, sb, &found));
     TRY(catalog_relation(r->cx, r->view, k->ref_table, &referenced));
-    put_columns(referenced, k->ref_keys, k->n_ref_keys, sb);
+    put_columns(referenced, k->ref_keys, k->n_ref_keys, k->has_period ? k : NULL, sb);
     catalog_release(referenced);
     strbuf_puts(sb, row[pg_constraint_confmatchtype].u8 == 'f' ? " MATCH FULL" : "");
     if (on_update != NULL) {
@@ -341,7 +345,7 @@ static Status put_foreign_key(SysRow *r, const CatRelation *rel, const CatConstr
     }
     if (k->n_reset_keys > 0) {
         strbuf_putc(sb, ' ');
-        put_columns(rel, k->reset_keys, k->n_reset_keys, sb);
+        put_columns(rel, k->reset_keys, k->n_reset_keys, NULL, sb);
     }
     return ST_OK;
 }
@@ -354,7 +358,7 @@ static void put_unique(const CatRelation *rel, const CatConstraint *k, StrBuf *s
     }
     strbuf_puts(sb, k->type == 'p' ? "PRIMARY KEY " : "UNIQUE ");
     strbuf_puts(sb, x != NULL && x->nulls_not_distinct ? "NULLS NOT DISTINCT " : "");
-    put_columns(rel, k->keys, k->n_keys, sb);
+    put_columns(rel, k->keys, k->n_keys, k->has_period ? k : NULL, sb);
     for (unsigned i = x != NULL ? x->n_keys : 0; x != NULL && i < x->n_columns; i++) {
         strbuf_puts(sb, i == x->n_keys ? " INCLUDE (" : ", ");
         (void)put_column(rel, x->columns[i].attnum, sb);
@@ -386,7 +390,7 @@ static Status put_constraint(SysRow *r, const CatRelation *rel, const CatConstra
     }
     strbuf_puts(sb, k->deferrable ? " DEFERRABLE" : "");
     strbuf_puts(sb, k->deferred ? " INITIALLY DEFERRED" : "");
-    strbuf_puts(sb, k->validated ? "" : " NOT VALID");
+    strbuf_puts(sb, k->not_enforced ? " NOT ENFORCED" : k->validated ? "" : " NOT VALID");
     return ST_OK;
 }
 
@@ -433,6 +437,10 @@ SYS_SQL_FN(get_constraintdef)
         return put_implied_not_null(r);
     }
     if (cat_get_oid(&row.values[pg_constraint_conrelid]) == 0) {
+        if (row.values[pg_constraint_contype].u8 == 'n') {
+            strbuf_puts(&r->text, "NOT NULL");
+            return ST_OK;
+        }
         return put_domain_check(r, row.values);
     }
     TRY(catalog_relation(r->cx, r->view, cat_get_oid(&row.values[pg_constraint_conrelid]), &rel));

@@ -237,6 +237,7 @@ static const char *kinds_in_words(char object_type)
     case 'S': return "sequences";
     case 'f': return "functions";
     case 'T': return "types";
+    case 'L': return "large objects";
     default: return "schemas";
     }
 }

@@ -41,15 +41,36 @@ static const CatPublished *listed_as(const CatRelation *rel, Oid publication)
     return NULL;
 }
 
-static Status add_row(Listing *l, Oid table, const CatPublished *p)
+/* Without a list, version 15 has NULL for the columns, and version 18 those that are sent. */
+static Status sent_columns(Listing *l, const CatRelation *rel, const CatPublished *p, HeapValue *out_columns)
+{
+    Ctx *cx = l->r.cx;
+    int16_t *plain = ARENA_ARRAY(cx->arena, int16_t, rel->n_columns + 1U);
+    unsigned n = 0;
+    *out_columns = heap_null();
+    if (plain == NULL) {
+        return ctx_nomem(cx, rel->n_columns * sizeof *plain);
+    }
+    if (p->n_columns > 0) {
+        return publication_column_vector(cx, p->columns, p->n_columns, out_columns);
+    }
+    for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
+        if (!c->dropped && c->generated == '\0') {
+            plain[n++] = c->attnum;
+        }
+    }
+    return l->r.fx->facts->postgres_version >= 18 ? publication_column_vector(cx, plain, n, out_columns) : ST_OK;
+}
+
+static Status add_row(Listing *l, const CatRelation *rel, const CatPublished *p)
 {
     CatRow entry;
-    TRY(sys_find2(&l->r, pg_publication_rel_prrelid_prpubid_index, cat_oid(table), cat_oid(l->publication), &entry));
-    const void *cells[] = {&table, NULL, NULL};
+    HeapValue columns;
+    TRY(sys_find2(&l->r, pg_publication_rel_prrelid_prpubid_index, cat_oid(rel->oid), cat_oid(l->publication), &entry));
+    TRY(sent_columns(l, rel, p, &columns));
+    const void *cells[] = {&rel->oid, columns.state != HEAP_NULL ? columns.bytes : NULL, NULL};
     if (entry.values != NULL) {
-        const HeapValue *columns = &entry.values[pg_publication_rel_prattrs];
         const HeapValue *filter = &entry.values[pg_publication_rel_prqual];
-        cells[1] = columns->state != HEAP_NULL ? columns->bytes : NULL;
         cells[2] = filter->state != HEAP_NULL && p->filter != NULL ? filter->bytes : NULL;
     }
     return srf_add(l->r.fx, l->state, cells);
@@ -67,7 +88,7 @@ static Status list_table(void *arg, Ctx *cx, const CatRow *row)
     }
     TRY(open_if_there(&l->r, oid, &rel));
     const CatPublished *p = rel != NULL ? listed_as(rel, l->publication) : NULL;
-    const Status st = p != NULL ? add_row(l, oid, p) : ST_OK;
+    const Status st = p != NULL ? add_row(l, rel, p) : ST_OK;
     catalog_release(rel);
     return st;
 }

@@ -2,6 +2,7 @@
  * sysinfo/size.c: how much room things take, and sizes as people read them.
  */
 
+#include "catalog/objects/tablespace.h"
 #include "settings/compatibility.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
@@ -288,36 +289,99 @@ SYS_FN(database_disk_size)
     return measure_database(r, MEASURE_DISK);
 }
 
-/* All data lie in pg_default but the shared catalogs. */
+/* ---- tablespaces ---- */
+
+/* Adds this group's pages of the relations in a database that name the tablespace. */
+static Status add_assigned(SysRow *r, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes)
+{
+    const ArenaMark mark = arena_mark(r->cx->arena);
+    CatRowSet relations;
+    TRY(catalog_tablespace_relations(r->cx, r->view, database, tablespace, &relations));
+    for (uint32_t i = 0; i < relations.n; i++) {
+        const HeapValue key[] = {cat_oid(database), relations.rows[i].values[pg_class_oid]};
+        CatRow storage;
+        TRY(cat_find_one(r->cx, r->view, rdb_storage_relation_index, key, ARRAY_LEN(key), &storage));
+        if (storage.values != NULL) {
+            TRY(add_storage(r->cx, txn_store(catalog_txns(r->view->catalog)), storage.values, measure, io_sizes));
+        }
+    }
+    arena_rewind(r->cx->arena, mark);
+    return ST_OK;
+}
+
+/* The default tablespace of a database has all that is in no other. */
+static Status add_up_tablespace(SysRow *r, Oid oid, SizeMeasure measure)
+{
+    CatRowSet databases, tablespaces;
+    SysSizes here = {0}, elsewhere = {0};
+    TRY(cat_find(r->cx, r->view, pg_database_oid_index, NULL, 0, &databases));
+    TRY(cat_find(r->cx, r->view, pg_tablespace_oid_index, NULL, 0, &tablespaces));
+    for (const CatRow *row = databases.rows; row < databases.rows + databases.n; row++) {
+        const Oid database = cat_get_oid(&row->values[pg_database_oid]);
+        int64_t bytes = 0;
+        if (cat_get_oid(&row->values[pg_database_dattablespace]) != oid) {
+            TRY(add_assigned(r, database, oid, measure, &here));
+            continue;
+        }
+        TRY(database_bytes(r, database, measure, &bytes));
+        here.table += bytes;
+        for (uint32_t i = 0; i < tablespaces.n; i++) {
+            const Oid other = cat_get_oid(&tablespaces.rows[i].values[pg_tablespace_oid]);
+            if (other != oid && other != OID_PG_GLOBAL) {
+                TRY(add_assigned(r, database, other, measure, &elsewhere));
+            }
+        }
+    }
+    r->value.i64 = here.table + here.indexes - elsewhere.table - elsewhere.indexes;
+    return ST_OK;
+}
+
 SYS_FN(tablespace_size)
 {
-    bool by_name = r->fx->call->fn->args[0] == OID_NAME;
-    CatRowSet databases;
-    Oid oid = by_name ? 0 : sys_oid(r, 0);
-    if (by_name) {
-        CatRow row;
-        HeapValue key = cat_str(sys_str(r, 0));
-        TRY(cat_find_one(r->cx, r->view, pg_tablespace_spcname_index, &key, 1, &row));
-        if (row.values == NULL) {
-            return err_set(r->cx->err, ST_UNDEFINED_OBJECT, "tablespace \"%.*s\" does not exist",
-                           (int)sys_str(r, 0).len, sys_str(r, 0).p);
-        }
-        oid = cat_get_oid(&row.values[pg_tablespace_oid]);
-    }
+    const bool by_name = r->fx->call->fn->args[0] == OID_NAME;
+    const HeapValue key = by_name ? cat_str(sys_str(r, 0)) : cat_oid(sys_oid(r, 0));
     SizeMeasure measure;
-    TRY(measure_by(r, BEHAVIOR_uniform_sizes, &measure));
-    TRY(cat_find(r->cx, r->view, pg_database_oid_index, NULL, 0, &databases));
-    for (uint32_t i = 0; i < databases.n && oid == OID_PG_DEFAULT; i++) {
-        int64_t bytes;
-        TRY(database_bytes(r, cat_get_oid(&databases.rows[i].values[pg_database_oid]), measure, &bytes));
-        r->value.i64 += bytes;
+    CatRow row;
+    TRY(cat_find_one(r->cx, r->view, by_name ? pg_tablespace_spcname_index : pg_tablespace_oid_index, &key, 1, &row));
+    if (row.values == NULL && by_name) {
+        return err_set(r->cx->err, ST_UNDEFINED_OBJECT, "tablespace \"%.*s\" does not exist", (int)sys_str(r, 0).len,
+                       sys_str(r, 0).p);
     }
-    return oid == OID_PG_DEFAULT || oid == OID_PG_GLOBAL ? ST_OK : sys_null(r);
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    const Oid oid = cat_get_oid(&row.values[pg_tablespace_oid]);
+    if (oid == OID_PG_GLOBAL) {
+        return ST_OK;
+    }
+    TRY(measure_by(r, BEHAVIOR_uniform_sizes, &measure));
+    const TxnFresh fresh = txn_fresh_begin(r->view->txn); /* It keeps the storage of tables that are dropped meanwhile. */
+    const Status st = add_up_tablespace(r, oid, measure);
+    txn_fresh_end(r->view->txn, fresh);
+    return st;
 }
 
 SYS_FN(tablespace_location)
 {
-    (void)r; /* inside the data directory: "" */
+    Str location;
+    TRY(catalog_tablespace_location(r->cx, r->view, sys_oid(r, 0), &location));
+    strbuf_append(&r->text, location.p, location.len);
+    return ST_OK;
+}
+
+static Status tablespace_databases(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    const Oid tablespace = *(const Oid *)values[0];
+    Oid *databases = NULL;
+    uint32_t n = 0;
+    SysRow r;
+    TRY(sys_begin(fx, &r));
+    if (tablespace != OID_PG_GLOBAL && tablespace != 0) {
+        TRY(catalog_tablespace_databases(r.cx, r.view, tablespace, &databases, &n));
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(srf_add(fx, state, (const void *[]){&databases[i]}));
+    }
     return ST_OK;
 }
 
@@ -448,4 +512,5 @@ static const KernelDef kernels[] = {
     SYS("pg_size_pretty_numeric", size_pretty_numeric),
     SYS("pg_size_bytes", size_bytes),
 };
-const SysList sys_size_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};
+static const SrfDef srfs[] = {{.fn = 2556, .rows = tablespace_databases, .flags = FN_READS_STORAGE, .since_format = 7}};
+const SysList sys_size_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -175,6 +175,16 @@ TRIALS = {
         "UPDATE {0}.versioned SET id = id; SELECT count(*) = 1 FROM {0}.versioned",
         """CREATE TRIGGER same BEFORE UPDATE ON {0}.versioned FOR EACH ROW WHEN (old.tableoid <> 0)
            EXECUTE FUNCTION suppress_redundant_updates_trigger()""", "55000"),
+    "DDL_OF_18": Trial(
+        "CREATE TABLE {0}.advisory (id int) {1}; INSERT INTO {0}.advisory VALUES (-1)",
+        "UPDATE {0}.advisory SET id = id; SELECT count(*) = 1 FROM {0}.advisory",
+        "ALTER TABLE {0}.advisory ADD CHECK (id > 0) NOT ENFORCED", "55000"),
+    "TABLESPACES": Trial(
+        "CREATE TABLE {0}.spaced (id int) {1} TABLESPACE pg_default",
+        "SELECT count(*) = 0 FROM {0}.spaced", "CREATE TABLESPACE space_{0} LOCATION '/nowhere'", "55000"),
+    "VIEW_ROW_COLUMNS": Trial(
+        "CREATE VIEW {0}.single AS SELECT 1 AS one; CREATE TABLE {0}.singles (id int) {1}",
+        "SELECT count(*) = 0 FROM {0}.singles", "ALTER TABLE {0}.singles ADD r {0}.single", "55000"),
     "HEALTH": Trial(
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),

@@ -16,3 +16,14 @@ CREATE TABLE two (k int NOT NULL, n int NOT NULL, next int GENERATED ALWAYS AS (
 ALTER TABLE whole ATTACH PARTITION two FOR VALUES IN (2);
 INSERT INTO whole VALUES (1, NULL), (2, 2);
 ALTER TABLE whole ADD NOT NULL n NOT VALID;
+CREATE TABLE price (sku int4range, valid daterange, cents int CHECK (cents > 0) NOT ENFORCED,
+                    name text COLLATE pg_unicode_fast, PRIMARY KEY (sku, valid WITHOUT OVERLAPS));
+CREATE TABLE offer (sku int4range, valid daterange, parent int REFERENCES parent NOT ENFORCED,
+                    FOREIGN KEY (sku, PERIOD valid) REFERENCES price);
+INSERT INTO price VALUES ('[1,2)', '[2030-01-01,)', -1, 'x');
+INSERT INTO offer VALUES ('[1,2)', '[2031-01-01,)', 99);
+CREATE COLLATION fast (provider = builtin, locale = 'PG_UNICODE_FAST');
+CREATE DOMAIN needed AS int CONSTRAINT is_given NOT NULL;
+COMMENT ON CONSTRAINT is_given ON DOMAIN needed IS 'named';
+CREATE PUBLICATION with_generated FOR TABLE price WITH (publish_generated_columns = stored);
+ALTER DEFAULT PRIVILEGES GRANT SELECT ON LARGE OBJECTS TO PUBLIC;

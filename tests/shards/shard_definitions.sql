@@ -89,3 +89,7 @@ alter database other rename to second
 create database passing
 drop database passing
 drop type span; drop table public.in_do
+create tablespace fast owner owner location '/nowhere'; grant create on tablespace fast to reader
+set default_tablespace = fast; create table spaced (k int, during int4range, n int check (n > 0) not enforced, primary key (k, during without overlaps)) with (distributed_by = 'k'); reset default_tablespace
+create table spaced_copy tablespace fast as select 1 as one
+alter index all in tablespace fast set tablespace pg_default

@@ -25,6 +25,7 @@ wire_scripts = [
   'test_damage',
   'test_data_sets',
   'test_definitions_in_use',
+  'test_definitions_of_18',
   'test_descriptors',
   'test_empty_tables',
   'test_database_encodings',

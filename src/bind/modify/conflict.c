@@ -182,7 +182,7 @@ static Status by_constraint(const Modify *m, Str name, bool updates, OidVec *out
         return bind_error(b, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for table \"%s\" does not exist", name.p,
                           m->rel->name);
     }
-    if (k->type == 'x' && updates) {
+    if ((k->type == 'x' || (k->has_period && k->type != 'f')) && updates) {
         return bind_error(b, -1, ST_WRONG_OBJECT_TYPE,
                           "ON CONFLICT DO UPDATE not supported with exclusion constraints");
     }

@@ -7,10 +7,11 @@
 #include "bind/range/hierarchy.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
+#include "catalog/objects/constraint.h"
 
 static uint16_t next_check(const CatRelation *rel, uint16_t from)
 {
-    while (from < rel->n_constraints && rel->constraints[from].type != 'c') {
+    while (from < rel->n_constraints && !cat_is_enforced_check(&rel->constraints[from])) {
         from++;
     }
     return from;
@@ -113,7 +114,7 @@ static Status bind_rules(Modify *m, const Member *member, MemberRules *out)
     *out = (MemberRules){.checks = checks, .generated = generated};
     TRY(member_scope(m, member, out, &s));
     for (const CatConstraint *k = rel->constraints; k < rel->constraints + rel->n_constraints; k++) {
-        if (k->type == 'c') {
+        if (cat_is_enforced_check(k)) {
             struct LogicalCheck *check = &checks[out->n_checks++];
             check->name = k->name;
             TRY(member_expr(b, s, rel, k->text, PLACE_CHECK, &check->condition));

@@ -6,6 +6,7 @@
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
+#include "catalog/objects/constraint.h"
 #include "catalog/objects/identity.h"
 #include "catalog/objects/record_domain.h"
 
@@ -305,7 +306,7 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
     TRY(PUSH(b, &s->names, e));
     for (uint32_t i = 0; i < m->rel->n_constraints; i++) {
         const CatConstraint *k = &m->rel->constraints[i];
-        if (k->type == 'c') {
+        if (cat_is_enforced_check(k)) {
             checks[n].name = k->name;
             TRY(modify_stored_expr(b, s, m->rel, k->text, PLACE_CHECK, &checks[n].condition));
             TRY(coerce_boolean(&b->c, checks[n].condition, "CHECK", &checks[n].condition));

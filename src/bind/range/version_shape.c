@@ -54,6 +54,18 @@ typedef struct ColumnChange {
         17, relation, prefix "locale", prefix "ctype", prefix "iculocale", BARE_LOCALE(prefix)                         \
     }
 
+/* PG_UNICODE_FAST is stored as a locale of libc. `others` is what version 18 shows in the two columns of libc. */
+#define IF_FAST(prefix, then, otherwise)                                                                               \
+    "CASE " prefix "ctype WHEN 'PG_UNICODE_FAST' THEN " then " ELSE " otherwise " END"
+#define BUILTIN_COLUMNS(relation, prefix, provider, before_provider, before_collate, others)                           \
+    RETYPE(18, relation, provider, before_provider, IF_FAST(prefix, "'b'", provider)),                                 \
+        RETYPE(18, relation, prefix "collate", before_collate, IF_FAST(prefix, others, prefix "collate")),             \
+        RETYPE(18, relation, prefix "ctype", prefix "collate", IF_FAST(prefix, others, prefix "ctype")),               \
+    {                                                                                                                  \
+        18, relation, prefix "locale", prefix "ctype", prefix "iculocale",                                             \
+            IF_FAST(prefix, prefix "ctype", BARE_LOCALE(prefix))                                                       \
+    }
+
 /* The time of a scan is not recorded, nor the time that maintenance has taken. */
 #define TABLE_STATISTICS(relation)                                                                                     \
     UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
@@ -111,13 +123,17 @@ static const ColumnChange CHANGES[] = {
            "CASE WHEN relchecks > 0 THEN (relchecks - rustdb_not_null_checks(oid, 0))::int2 ELSE relchecks END"),
 
     ICU_COLUMNS("pg_collation", "coll"),
+    BUILTIN_COLUMNS("pg_collation", "coll", "collprovider", "collowner", "collencoding", "NULL"),
 
     RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
-    CONSTANT(18, "pg_constraint", "conenforced", "condeferred", "oid", "true"),
-    CONSTANT(18, "pg_constraint", "conperiod", "connoinherit", "oid", "false"),
+    CONSTANT(18, "pg_constraint", "conenforced", "condeferred", "oid", "conppeqop IS NULL"),
+    CONSTANT(18, "pg_constraint", "conperiod", "connoinherit", "oid", "contype <> 'x' AND conexclop IS NOT NULL"),
+    RETYPE(18, "pg_constraint", "conppeqop", "conpfeqop", "NULLIF(conppeqop, '{}')"),
+    RETYPE(18, "pg_constraint", "conexclop", "confdelsetcols", "CASE WHEN contype <> 'f' THEN conexclop END"),
 
     ICU_COLUMNS("pg_database", "dat"),
     {17, "pg_database", "dathasloginevt", "datallowconn", NULL, "rustdb_has_login_trigger(oid)"},
+    BUILTIN_COLUMNS("pg_database", "dat", "datlocprovider", "encoding", "dattablespace", "'C'"),
 
     {16, "pg_hba_file_rules", "rule_number", "", "line_number", "CASE WHEN error IS NULL THEN line_number END"},
     CONSTANT(16, "pg_hba_file_rules", "file_name", "rule_number", "line_number", "current_setting('hba_file')"),
@@ -126,7 +142,9 @@ static const ColumnChange CHANGES[] = {
 
     UNKNOWN(16, "pg_prepared_statements", "result_types", "parameter_types", "regtype[]"),
 
-    CONSTANT(18, "pg_publication", "pubgencols", "pubviaroot", "oid", "'n'::\"char\""),
+    CONSTANT(18, "pg_publication", "pubgencols", "pubviaroot", "oid",
+             "CASE WHEN oid IN (SELECT objid FROM pg_catalog.pg_depend WHERE classid = '6104' AND refobjid = '2604')"
+             " THEN 's' ELSE 'n' END::\"char\""),
 
     {16, "pg_replication_slots", "conflicting", "two_phase", NULL, "CASE WHEN slot_type = 'logical' THEN false END"},
     UNKNOWN(17, "pg_replication_slots", "inactive_since", "two_phase", "timestamptz"),
@@ -322,6 +340,21 @@ static Status hide_virtual_from_dumps(Binder *b, RangeItem *item)
     return ST_OK;
 }
 
+/*
+ * A pg_dump before 18 would write a key without its WITHOUT OVERLAPS. It is shown an exclusion constraint, whose text it
+ * takes from pg_get_constraintdef.
+ */
+static Status hide_temporal_from_dumps(Binder *b, RangeItem *item)
+{
+    const Expr *type = NULL;
+    TRY(bind_value(b, item,
+                   "CASE WHEN conexclop IS NOT NULL AND contype <> 'f' AND "
+                   "current_setting('application_name') = 'pg_dump' THEN 'x' ELSE contype END",
+                   &type));
+    item->columns[pg_constraint_contype].expr = type;
+    return ST_OK;
+}
+
 Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem *item)
 {
     const unsigned version = item->rel->oid < OID_FIRST_NORMAL ? version_of(b, rv) : 0;
@@ -329,6 +362,9 @@ Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem 
     uint32_t n = item->n_columns;
     if (item->rel->oid == cat_table_defs[CAT_pg_attribute].oid && version < 18 && b->stored == 0 && b->notes == NULL) {
         TRY(hide_virtual_from_dumps(b, item));
+    }
+    if (item->rel->oid == cat_table_defs[CAT_pg_constraint].oid && version < 18 && b->stored == 0 && b->notes == NULL) {
+        TRY(hide_temporal_from_dumps(b, item));
     }
     if (changes.n == 0) {
         return ST_OK;
@@ -383,9 +419,12 @@ Status bind_version_filter(Binder *b, const RangeItem *item, Logical **io)
         return ST_OK;
     }
     const LogicalColumn *column = &item->scan->columns.v[pg_constraint_contype];
-    RangeColumn type = {.name = "contype"}; /* the item's own may have an alias */
-    RangeItem row = {.columns = &type, .n_columns = 1};
-    TRY(expr_column(&b->c.b, column->id, &column->type, -1, &type.expr));
+    const LogicalColumn *domain = &item->scan->columns.v[pg_constraint_contypid];
+    RangeColumn columns[] = {{.name = "contype"}, {.name = "contypid"}}; /* the item's own may have aliases */
+    RangeItem row = {.columns = columns, .n_columns = ARRAY_LEN(columns)};
+    TRY(expr_column(&b->c.b, column->id, &column->type, -1, &columns[0].expr));
+    TRY(expr_column(&b->c.b, domain->id, &domain->type, -1, &columns[1].expr));
     TRY(bind_logical(b, LOGICAL_FILTER, *io, NULL, io));
-    return bind_value(b, &row, "contype <> 'n'", &(*io)->u.filter.condition);
+    return bind_value(b, &row, "contype <> 'n' OR contypid <> 0 AND current_setting('postgres_version') >= '17'",
+                      &(*io)->u.filter.condition);
 }

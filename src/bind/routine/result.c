@@ -2,6 +2,7 @@
  * bind/routine/result.c: from the last statement of a function in SQL to its result (check_sql_fn_retval).
  */
 #include "bind/routine/routine_int.h"
+#include "catalog/objects/record_domain.h"
 
 static Status mismatch(Binder *b, const BindReturn *r)
 {
@@ -76,11 +77,29 @@ static Status whole_record(Binder *b, const BindReturn *r, const Expr **io_value
     return expr_case(&b->c.b, false, args, ARRAY_LEN(args), -1, io_value);
 }
 
+/* A domain over the composite type `base` is one value. A record without a type becomes one of `base` first. */
+static Status record_of_domain(Binder *b, const BindReturn *r, Oid base, const Expr **io_values, uint32_t n)
+{
+    BindReturn plain = *r;
+    bool whole = false;
+    plain.type.domain = base;
+    if (n == 1 && io_values[0]->type.domain == 0) {
+        TRY(whole_record(b, &plain, &io_values[0], &whole));
+    }
+    return scalar(b, r, io_values, n);
+}
+
 Status routine_result_values(Binder *b, const BindReturn *r, const Expr **io_values, uint32_t n, bool *out_whole)
 {
+    Oid base = 0;
     *out_whole = r->type.oid != OID_RECORD;
     if (*out_whole) {
         return scalar(b, r, io_values, n);
+    }
+    TRY(catalog_below_domains(b->cx, b->c.view, r->type.domain, &base));
+    if (base != r->type.domain) {
+        *out_whole = true;
+        return record_of_domain(b, r, base, io_values, n);
     }
     TRY(n == 1 ? whole_record(b, r, &io_values[0], out_whole) : ST_OK);
     return *out_whole || (r->columns.n == 0 && r->type.domain == 0) ? ST_OK : columns(b, r, io_values, n);

@@ -185,7 +185,7 @@ static Status role_rows(const BuiltinRows *to)
 
 /* ---- collations ---- */
 
-/* Those that initdb finds on a system with the usual locales. A new locale goes at the end: the OIDs follow this order. Then those of PostgreSQL 16 and 17. */
+/* Those that initdb finds on a system with the usual locales. A new locale goes at the end: the OIDs follow this order. Then those of PostgreSQL 16 to 18. */
 static Status libc_collation_rows(const BuiltinRows *to)
 {
     enum { FIRST_OID = 14500 };
@@ -201,6 +201,8 @@ static Status libc_collation_rows(const BuiltinRows *to)
                 i % 2 == 0 ? ".utf8" : "", OID_PG_CATALOG, OID_ADMIN, name, name));
     }
     TRY(row(to, CAT_pg_collation, "16230|pg_c_utf8|%d|%d|c|t|6|C.utf8|C.utf8|~|~", OID_PG_CATALOG, OID_ADMIN));
+    TRY(row(to, CAT_pg_collation, "15880|pg_unicode_fast|%d|%d|c|t|6|PG_UNICODE_FAST|PG_UNICODE_FAST|~|~",
+            OID_PG_CATALOG, OID_ADMIN));
     return row(to, CAT_pg_collation, "16231|unicode|%d|%d|i|t|-1|~|~|und|~", OID_PG_CATALOG, OID_ADMIN);
 }
 

@@ -481,7 +481,7 @@ static STATUS constraint_row(Ctx *cx, CatView *v, const CatRelation *rel, Oid oi
     r[pg_constraint_contype] = cat_char(c->type);
     r[pg_constraint_condeferrable] = cat_bool(c->deferrable);
     r[pg_constraint_condeferred] = cat_bool(c->deferred);
-    r[pg_constraint_convalidated] = cat_bool(!c->not_valid);
+    r[pg_constraint_convalidated] = cat_bool(!c->not_valid && !c->not_enforced);
     r[pg_constraint_conrelid] = cat_oid(rel->oid);
     r[pg_constraint_conindid] = cat_oid(c->index);
     r[pg_constraint_confrelid] = cat_oid(c->ref_table);
@@ -495,7 +495,10 @@ static STATUS constraint_row(Ctx *cx, CatView *v, const CatRelation *rel, Oid oi
     if (st == ST_OK && foreign) {
         st = cat_vector(cx, OID_INT2, 1, c->ref_keys, sizeof *c->ref_keys, c->n_keys, &r[pg_constraint_confkey]);
     }
-    if (st == ST_OK && c->type == 'x') {
+    if (st == ST_OK && c->not_enforced) {
+        st = cat_vector(cx, OID_OID, 1, NULL, sizeof(Oid), 0, &r[pg_constraint_conppeqop]);
+    }
+    if (st == ST_OK && c->operators != NULL) {
         st = cat_vector(cx, OID_OID, 1, c->operators, sizeof *c->operators, c->n_keys, &r[pg_constraint_conexclop]);
     }
     if (st == ST_OK && c->n_reset_keys > 0) {

@@ -180,6 +180,9 @@ static STATUS take_level(Demands *d, Oid domain)
     size_t first = d->checks.n;
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
         size_t at = d->checks.n;
+        if (set.rows[i].values[pg_constraint_contype].u8 != 'c') { /* It only names the domain's NOT NULL. */
+            continue;
+        }
         if (!VEC_PUSH(&d->checks, set.rows[i])) {
             return ctx_nomem(d->cx, sizeof set.rows[i]);
         }
@@ -285,6 +288,7 @@ static HeapValue no_value(unsigned column)
     return cat_column_defs[column].not_null ? cat_oid(0) : heap_null();
 }
 
+/* With text.p NULL it adds the row that names the domain's NOT NULL. */
 STATUS catalog_add_domain_check(Ctx *cx, CatView *v, Oid domain, Str name, Str text, bool validated, Oid *out_oid)
 {
     HeapValue r[CAT_COLUMNS_MAX];
@@ -302,12 +306,12 @@ STATUS catalog_add_domain_check(Ctx *cx, CatView *v, Oid domain, Str name, Str t
     r[pg_constraint_oid] = cat_oid(*out_oid);
     r[pg_constraint_conname] = cat_str(name);
     r[pg_constraint_connamespace] = cat_oid(o.schema);
-    r[pg_constraint_contype] = cat_char('c');
+    r[pg_constraint_contype] = cat_char(text.p != NULL ? 'c' : 'n');
     r[pg_constraint_convalidated] = cat_bool(validated);
     r[pg_constraint_contypid] = cat_oid(domain);
     r[pg_constraint_confupdtype] = r[pg_constraint_confdeltype] = r[pg_constraint_confmatchtype] = cat_char(' ');
     r[pg_constraint_conislocal] = cat_bool(true);
-    r[pg_constraint_conbin] = cat_str(text);
+    r[pg_constraint_conbin] = text.p != NULL ? cat_str(text) : heap_null();
     st = cat_insert(cx, v, CAT_pg_constraint, r);
     return st == ST_OK ? depend_add(cx, v, OID_CONSTRAINT_CLASS, *out_oid, 0, OID_TYPE_CLASS, domain, 0, 'a') : st;
 }

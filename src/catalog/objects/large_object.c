@@ -129,8 +129,12 @@ Status large_object_create(Ctx *cx, CatView *v, Oid *io_oid)
         TRY(find_metadata(cx, v, &(LargeObject){.oid = *io_oid}, &row));
         taken = row.values != NULL;
     }
-    return cat_insert(cx, v, CAT_pg_largeobject_metadata,
-                      (const HeapValue[]){cat_oid(*io_oid), cat_oid(v->role), heap_null()});
+    /* Large objects have no schema, so the role's one row of default privileges is the whole ACL. */
+    const HeapValue key[] = {cat_oid(v->role), cat_oid(0), cat_char('L')};
+    CatRow defaults;
+    TRY(cat_find_one(cx, v, pg_default_acl_role_nsp_obj_index, key, ARRAY_LEN(key), &defaults));
+    const HeapValue acl = defaults.values != NULL ? defaults.values[pg_default_acl_defaclacl] : heap_null();
+    return cat_insert(cx, v, CAT_pg_largeobject_metadata, (const HeapValue[]){cat_oid(*io_oid), cat_oid(v->role), acl});
 }
 
 Status large_object_lock(Ctx *cx, CatView *v, Oid oid, LockMode mode)

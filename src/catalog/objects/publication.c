@@ -208,6 +208,71 @@ static Status check_filter(Loading *l, const CatPublished *p, Oid entry)
     return ST_OK;
 }
 
+Status publication_column_vector(Ctx *cx, const int16_t *columns, unsigned n, HeapValue *out_value)
+{
+    return cat_vector(cx, OID_INT2, 0, columns, sizeof *columns, n, out_value);
+}
+
+static Status find_generated_mark(Ctx *cx, CatView *v, Oid publication, CatRow *out_row)
+{
+    const HeapValue key[] = {cat_oid(cat_table_defs[CAT_pg_publication].oid), cat_oid(publication)};
+    CatRowSet rows;
+    *out_row = (CatRow){0};
+    TRY(cat_find(cx, v, pg_depend_depender_index, key, ARRAY_LEN(key), &rows));
+    for (uint32_t i = 0; i < rows.n; i++) {
+        if (cat_get_oid(&rows.rows[i].values[pg_depend_refobjid]) == cat_table_defs[CAT_pg_attrdef].oid) {
+            *out_row = rows.rows[i];
+        }
+    }
+    return ST_OK;
+}
+
+Status publication_has_generated(Ctx *cx, CatView *v, Oid publication, bool *out_has)
+{
+    CatRow mark;
+    TRY(find_generated_mark(cx, v, publication, &mark));
+    *out_has = mark.values != NULL;
+    return ST_OK;
+}
+
+Status publication_set_generated(Ctx *cx, CatView *v, Oid publication, bool has)
+{
+    const HeapValue row[] = {[pg_depend_classid] = cat_oid(cat_table_defs[CAT_pg_publication].oid),
+                             [pg_depend_objid] = cat_oid(publication),
+                             [pg_depend_objsubid] = cat_int4(0),
+                             [pg_depend_refclassid] = cat_oid(cat_table_defs[CAT_pg_class].oid),
+                             [pg_depend_refobjid] = cat_oid(cat_table_defs[CAT_pg_attrdef].oid),
+                             [pg_depend_refobjsubid] = cat_int4(0),
+                             [pg_depend_deptype] = cat_char('n')};
+    CatRow mark;
+    TRY(find_generated_mark(cx, v, publication, &mark));
+    if (has == (mark.values != NULL)) {
+        return ST_OK;
+    }
+    return has ? cat_insert(cx, v, CAT_pg_depend, row) : cat_delete(cx, v, CAT_pg_depend, &mark);
+}
+
+/* A generated column is sent only if it is listed, so publish_generated_columns stands for a list of all stored columns. */
+static Status list_stored_columns(Loading *l, CatPublished *p)
+{
+    const HeapValue key = cat_oid(p->as);
+    CatRowSet rows;
+    TRY(cat_find(l->cx, l->v, pg_attribute_relid_attnum_index, &key, 1, &rows));
+    int16_t *columns = ARENA_ARRAY(l->arena, int16_t, rows.n + 1);
+    if (columns == NULL) {
+        return ctx_nomem(l->cx, rows.n * sizeof *columns);
+    }
+    for (const CatRow *row = rows.rows; row < rows.rows + rows.n; row++) {
+        const int16_t attnum = (int16_t)row->values[pg_attribute_attnum].u16;
+        if (attnum > 0 && row->values[pg_attribute_attisdropped].u8 == 0 &&
+            row->values[pg_attribute_attgenerated].u8 != 'v') {
+            columns[p->n_columns++] = attnum;
+        }
+    }
+    p->columns = columns;
+    return ST_OK;
+}
+
 /* `entry` is the row of pg_publication_rel for p->as. A schema that has the table overrides its filter. */
 static Status load_entry(Loading *l, const HeapValue *entry, bool by_schema, CatPublished *p)
 {
@@ -251,7 +316,12 @@ static Status load_published(Loading *l, const HeapValue *row, CatPublished *p)
         return ST_OK;
     }
     TRY(cat_copy_text(l->cx, l->arena, &row[pg_publication_pubname], &p->name));
-    return entry != NULL ? load_entry(l, entry, by_schema, p) : ST_OK;
+    if (entry != NULL) {
+        TRY(load_entry(l, entry, by_schema, p));
+    }
+    bool has_generated = false;
+    TRY(publication_has_generated(l->cx, l->v, publication, &has_generated));
+    return has_generated && p->n_columns == 0 ? list_stored_columns(l, p) : ST_OK;
 }
 
 static Status keep(Loading *l, const CatPublished *found, uint32_t n, CatRelation *rel)

@@ -25,7 +25,7 @@ typedef struct CatPublished {
     Oid as;         /* whose changes they appear to be: the table, or with via_root its highest published ancestor */
     uint16_t level; /* how far `as` is above the table */
     const char *filter;     /* over a row of `as`, stored as in bind/stored/row_condition.h; NULL = all rows */
-    uint16_t n_columns;     /* 0 = all */
+    uint16_t n_columns;     /* 0 = all that are not generated */
     const int16_t *columns; /* attributes of `as`, ascending */
 } CatPublished;
 
@@ -55,8 +55,17 @@ STATUS catalog_may_publish(Ctx *cx, const CatRelation *rel, uint8_t action);
 
 /* Returns the set of PUBLISH_... actions that a row of pg_publication publishes. */
 uint8_t publication_actions(const HeapValue *row);
+/*
+ * Tells whether a publication has publish_generated_columns = stored. The catalogs of PostgreSQL 15 have no column for
+ * that, so a row of pg_depend from the publication to the catalog pg_attrdef says it.
+ */
+STATUS publication_has_generated(Ctx *cx, CatView *v, Oid publication, bool *out_has);
+/* Sets that option. */
+STATUS publication_set_generated(Ctx *cx, CatView *v, Oid publication, bool has);
 /* Converts a value of pg_publication_rel.prattrs to an array in `arena`. NULL gives an empty array. */
 STATUS publication_columns(Ctx *cx, Arena *arena, const HeapValue *value, const int16_t **out_columns, uint16_t *out_n);
+/* Does the opposite, in cx->arena. */
+STATUS publication_column_vector(Ctx *cx, const int16_t *columns, unsigned n, HeapValue *out_value);
 /* Invalidates all cached relations. Call it before any publication is changed. */
 STATUS catalog_touch_all_relations(Ctx *cx, CatView *v);
 

@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/constraint.h"
 #include "catalog/shard/oid_tape.h"
 
 static const struct {
@@ -92,13 +93,14 @@ static STATUS add_trigger(Ctx *cx, CatView *v, const HeapValue *constraint, CatF
     return cat_insert(cx, v, CAT_pg_trigger, row);
 }
 
-/* The constraint's row and its triggers. *out_constraint has no values unless it is a foreign key. */
+/* The constraint's row and its triggers. *out_constraint has no values unless it is an enforced foreign key. */
 static STATUS find_foreign_key(Ctx *cx, CatView *v, Oid oid, CatRow *out_constraint, CatRowSet *out_triggers)
 {
     const HeapValue key = cat_oid(oid);
     *out_triggers = (CatRowSet){0};
     TRY(cat_find_one(cx, v, pg_constraint_oid_index, &key, 1, out_constraint));
-    if (out_constraint->values == NULL || out_constraint->values[pg_constraint_contype].u8 != 'f') {
+    if (out_constraint->values == NULL || out_constraint->values[pg_constraint_contype].u8 != 'f' ||
+        cat_row_is_not_enforced(out_constraint->values)) {
         out_constraint->values = NULL;
         return ST_OK;
     }
@@ -134,7 +136,8 @@ Status triggers_load(Ctx *cx, CatView *v, CatConstraint *foreign_key)
 {
     CatRowSet triggers;
     const HeapValue key = cat_oid(foreign_key->oid);
-    memset(foreign_key->enabled, TRIGGER_ON_ORIGIN, sizeof foreign_key->enabled);
+    memset(foreign_key->enabled, foreign_key->not_enforced ? TRIGGER_DISABLED : TRIGGER_ON_ORIGIN,
+           sizeof foreign_key->enabled);
     TRY(cat_find(cx, v, pg_trigger_tgconstraint_index, &key, 1, &triggers));
     for (uint32_t i = 0; i < triggers.n; i++) {
         const HeapValue *trigger = triggers.rows[i].values;

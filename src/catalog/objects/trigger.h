@@ -3,7 +3,7 @@
  *
  * The session enforces foreign keys itself. Each has PostgreSQL's four rows in pg_trigger nevertheless, because their
  * tgenabled says when it does so: two on the referenced table for the actions, two on the referencing one for the
- * checks. A trigger without a row counts as enabled.
+ * checks. A trigger without a row counts as enabled, unless the key is NOT ENFORCED.
  */
 #ifndef RDB_CATALOG_TRIGGER_H
 #define RDB_CATALOG_TRIGGER_H

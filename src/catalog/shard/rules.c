@@ -254,7 +254,9 @@ static Status check_actions(Ctx *cx, const CatRelation *child, const CatConstrai
 
 static Status check_foreign_key(Ctx *cx, const CatRelation *child, const CatRelation *parent, const CatConstraint *c)
 {
-    const char *hint = remedy(child, parent, c);
+    const bool is_placed = child->placement != NULL || parent->placement != NULL;
+    const char *hint =
+        c->has_period && is_placed ? "A foreign key with PERIOD needs two local tables." : remedy(child, parent, c);
     if (hint != NULL) {
         return placement_refuse(cx, hint, "foreign key \"%s\" of %s \"%s\" cannot reference %s \"%s\"", c->name,
                                 placement_kind_name(child), child->name, placement_kind_name(parent), parent->name);

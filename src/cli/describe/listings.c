@@ -176,7 +176,7 @@ const Listing LISTINGS[] = {
                 COLUMN("Collation", OWN_COLLATION("x.typcollation", "x.typbasetype"))
                 COLUMN("Nullable", WHEN("typnotnull", "not null")) COLUMN("Default", "typdefault")
                 COLUMN("Check", UNSORTED("@pg_get_constraintdef(oid, true)", " ",
-                                         "pg_constraint WHERE contypid = x.oid"))
+                                         "pg_constraint WHERE contypid = x.oid AND contype = 'c'"))
                 VERBOSE(PRIVILEGES("typacl") COMMENT("pg_type"))},
 
     /* A cast is listed if either of its types matches. */
@@ -231,7 +231,7 @@ const Listing LISTINGS[] = {
     {.name = "ddp", .title = "Default access privileges", .from = "@pg_default_acl x", .order = "1, 2, 3",
      .pattern = {.name = ROLE_NAME("defaclrole"), .other_name = SCHEMA_NAME("defaclnamespace")},
      .columns = FIRST_COLUMN("Owner", ROLE_NAME("defaclrole")) COLUMN("Schema", SCHEMA_NAME("defaclnamespace"))
-                COLUMN("Type", WORD("defaclobjtype", "fnrST", "function,schema,table,sequence,type"))
+                COLUMN("Type", WORD("defaclobjtype", "fnrSTL", "function,schema,table,sequence,type,large object"))
                 PRIVILEGES("defaclacl")},
 
     {.name = "drds", .title = "List of settings", .from = "@pg_db_role_setting x", .order = "1, 2",

@@ -47,8 +47,8 @@ static const struct Difference {
          "oid IN (SELECT a.conrelid FROM pg_constraint a JOIN pg_constraint b ON b.conrelid = a.confrelid"
          " AND b.confrelid = a.conrelid WHERE a.confupdtype IN ('c', 'n', 'd') AND b.confupdtype IN ('c', 'n', 'd'))"),
      "an ON UPDATE action returns to it, so an update of several keys may fail or succeed unlike in PostgreSQL"},
-    {RELATIONS(
-         "oid IN (SELECT conrelid FROM pg_constraint WHERE contype = 'f' AND condeferrable AND NOT convalidated)"),
+    {RELATIONS("oid IN (SELECT conrelid FROM pg_constraint WHERE contype = 'f' AND condeferrable AND NOT convalidated"
+               " AND pg_get_constraintdef(oid) LIKE '% NOT VALID')"),
      "its deferrable NOT VALID foreign key can fail for a row that was inserted and deleted again"},
     {RELATIONS(
          "relkind = 'p' AND oid IN (SELECT tgrelid FROM pg_trigger WHERE coalesce(tgoldtable, tgnewtable) <> '')"),

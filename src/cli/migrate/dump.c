@@ -149,5 +149,6 @@ Status script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, 
     const bool is_postgres_18 = c->client->version >= 18 && c->address->postgres_version == 0;
     TRY(!is_postgres_18 || VEC_PUSH(io_script, stemmers) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
     TRY(script_of_pg_dump(m, c->address, ignored, io_script));
+    TRY(globals_list_tablespaces(m, c, io_script));
     return globals_list_settings(m, c, io_script);
 }

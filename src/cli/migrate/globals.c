@@ -1,5 +1,6 @@
 /*
- * cli/migrate/globals.c: entries for what pg_dump leaves out: roles, memberships, the database's rights, and settings.
+ * cli/migrate/globals.c: entries for what pg_dump leaves out: roles, memberships, the database's rights, tablespaces
+ * and settings.
  *
  * Each query gives an object and its statements. Those of both sides read alike if the objects are equal. The column
  * given.target is the name of the target, and `moved` has the roles that concern this migration.
@@ -33,6 +34,31 @@ static const char DATABASE[] =
     " BY grantee::regrole::text COLLATE \"C\", privilege_type), '') FROM (SELECT grantee, privilege_type,"
     " bool_or(is_grantable) AS is_grantable FROM aclexplode(coalesce(datacl, acldefault('d', datdba))) GROUP BY 1, 2)"
     " a)) FROM pg_database, given WHERE datname = current_database()";
+
+/* The parameter is an array of the source's tablespaces. A built-in one has an entry only for its options and rights. */
+static const char TABLESPACES[] =
+    "SELECT * FROM (SELECT 'TABLESPACE ' || spcname, concat(CASE WHEN oid >= 16384 THEN format('CREATE TABLESPACE"
+    " %%I OWNER %%s LOCATION %%L; COMMENT ON TABLESPACE %%1$I IS %%4$L;', spcname, spcowner::regrole,"
+    " regexp_replace(pg_tablespace_location(oid), '^(?!/)', '/'), shobj_description(oid, 'pg_tablespace')) END,"
+    " (SELECT string_agg(format(' ALTER TABLESPACE %%I SET (%%I = %%L);', spcname, option_name, option_value), '')"
+    " FROM pg_options_to_table(spcoptions)), (SELECT string_agg(format(' GRANT CREATE ON TABLESPACE %%I TO %%s%%s;',"
+    " spcname, role, CASE WHEN may_grant THEN ' WITH GRANT OPTION' END), '' ORDER BY role COLLATE \"C\") FROM (SELECT"
+    " coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), bool_or(is_grantable) FROM aclexplode(spcacl) WHERE"
+    " grantee <> spcowner GROUP BY 1) a (role, may_grant))) FROM pg_tablespace WHERE spcname = ANY (%L::name[]))"
+    " t (object, sql) WHERE sql <> '' ORDER BY 1";
+
+static const char TABLESPACE_OF_DATABASE[] =
+    "SELECT 'TABLESPACE of the database', format('ALTER DATABASE %I SET TABLESPACE %I', target, spcname) FROM given,"
+    " pg_tablespace WHERE oid >= 16384 AND oid IN (SELECT dattablespace" THIS_DATABASE ")";
+
+/* No page moves in the target, so a relation gets its tablespace last, and a refusal costs nothing else. */
+static const char TABLESPACES_OF_RELATIONS[] =
+    "SELECT 'TABLESPACE of ' || c.oid::regclass, format('ALTER %s %s SET TABLESPACE %I', CASE WHEN relkind IN ('i', "
+    "'I')"
+    " THEN 'INDEX' ELSE 'TABLE' END, c.oid::regclass, spcname) FROM pg_class c JOIN pg_tablespace t ON t.oid ="
+    " reltablespace JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_database ON datname = current_database()"
+    " WHERE relkind IN ('r', 'p', 'm', 'i', 'I') AND t.oid <> dattablespace AND c.oid >= 16384"
+    " AND nspname !~ '^(pg_|rustdb_migrate$)' ORDER BY 1";
 
 static const char RIGHTS_ON_SETTINGS[] =
     "SELECT format('RIGHT to %s %s of %s', privilege_type, parname, role), format('GRANT %s ON PARAMETER %I TO %s%s',"
@@ -90,7 +116,7 @@ static Encoding target_encoding(const Migration *m)
     return m->target.client != NULL ? m->target.encoding : ENC_UTF8;
 }
 
-static Status add_entries(Migration *m, Endpoint *c, const char *query, Script *io_script)
+static Status add_in_phase(Migration *m, Endpoint *c, const char *query, Phase phase, Script *io_script)
 {
     ClientRows roles, rows;
     TRY(ASK(&m->source, &roles, "SELECT array_agg(rolname) FROM pg_roles"));
@@ -102,10 +128,24 @@ static Status add_entries(Migration *m, Endpoint *c, const char *query, Script *
             encoding_name(target_encoding(m)), rows_text(&roles, 0, 0), c == &m->target ? COPIED_ROLES_AND_MEMBERS : "",
             query));
     for (size_t i = 0; i < rows.n; i++) {
-        const Entry entry = {rows_text(&rows, i, 0), rows_text(&rows, i, 1), PHASE_BEFORE_ROWS, true};
+        const Entry entry = {rows_text(&rows, i, 0), rows_text(&rows, i, 1), phase, true};
         TRY(VEC_PUSH(io_script, entry) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
     }
     return ST_OK;
+}
+
+static Status add_entries(Migration *m, Endpoint *c, const char *query, Script *io_script)
+{
+    return add_in_phase(m, c, query, PHASE_BEFORE_ROWS, io_script);
+}
+
+Status globals_list_tablespaces(Migration *m, Endpoint *c, Script *io_script)
+{
+    ClientRows names;
+    TRY(ASK(&m->source, &names, "SELECT array_agg(spcname) FROM pg_tablespace"));
+    TRY(add_entries(m, c, sql_format(&m->arena, TABLESPACES, rows_text(&names, 0, 0)), io_script));
+    TRY(add_entries(m, c, TABLESPACE_OF_DATABASE, io_script));
+    return add_in_phase(m, c, TABLESPACES_OF_RELATIONS, PHASE_AFTER_ROWS, io_script);
 }
 
 Status globals_list_roles(Migration *m, Endpoint *c, Script *io_script)

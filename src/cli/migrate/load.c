@@ -101,7 +101,8 @@ static Status run_entry(Migration *m, const ClientRows *entries, size_t i, bool 
     }
     const bool exists = text_begins(object, "ROLE ") && strcmp(m->err.sqlstate, "42710") == 0;
     const bool is_harmless = exists || text_begins(object, "SETTING ") || text_begins(object, "RIGHT ") ||
-                             m->given->skip_refused != NULL || is_accepted(m, object);
+                             text_begins(object, "TABLESPACE ") || m->given->skip_refused != NULL ||
+                             is_accepted(m, object);
     if (!exists) {
         report_finding(m->report, is_harmless ? SEVERITY_WARNING : SEVERITY_ERROR, object, m->err.message,
                        is_harmless ? "It is left out." : advice_for(object, &m->err));

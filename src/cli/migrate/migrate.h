@@ -361,6 +361,8 @@ STATUS script_of_pg_dump(Migration *m, const Address *address, const ClientRows 
 STATUS script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script);
 /* Appends the entries for roles, role memberships, the database itself, and privileges on settings. */
 STATUS globals_list_roles(Migration *m, Endpoint *c, Script *io_script);
+/* Appends the source's tablespaces as `c` has them, and an entry for its database and each relation that is in one. */
+STATUS globals_list_tablespaces(Migration *m, Endpoint *c, Script *io_script);
 /*
  * Appends the entries for the settings of the database and its roles. For the source these include server-wide values,
  * and it warns of those that the session cannot see.

@@ -9,6 +9,7 @@
 #include "catalog/index_state.h"
 #include "catalog/objects/libraries.h"
 #include "ddl/locale/collation.h"
+#include "ddl/tablespace/tablespace.h"
 #include "parse/old_strings.h"
 #include "os/thread.h"
 #include "parse/parse.h"
@@ -317,6 +318,7 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
     TRY(index_name(p, q, &x.name));
     bool concurrent = q->concurrent && p->rel->persistence != 't'; /* nobody else writes a temporary table */
     TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent && !p->exclusion, &oid));
+    TRY(tablespace_place(d, oid, q->tablespace, 0));
     TRY(ddl_set_class_options(d, p->rel->oid, oid, &q->params));
     *out_oid = oid;
     for (unsigned i = 0; i < p->n_definitions; i++) {

@@ -7,6 +7,7 @@
 #include "catalog/index_state.h"
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
+#include "ddl/tablespace/tablespace.h"
 #include "session/access/safe_path.h"
 #include "session/in_use.h"
 #include "session/statement/frame_statement.h"
@@ -16,6 +17,7 @@ typedef struct Reindex {
     Ddl *d;
     bool concurrent, verbose;
     Oid schema; /* of REINDEX SCHEMA; otherwise 0 */
+    Str tablespace; /* that the indexes move to; p NULL = they stay */
 } Reindex;
 
 static LockMode table_lock(const Reindex *r)
@@ -106,6 +108,9 @@ static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *ind
     SafePath path;
     for (uint32_t i = 0; i < n; i++) {
         TRY(event_triggers_note_command(r->d->s, (CatAddress){CLASS_RELATION, indexes[i], 0}));
+        if (r->tablespace.p != NULL) {
+            TRY(tablespace_move(r->d, indexes[i], r->tablespace));
+        }
     }
     TRY(ddl_begin_maintenance(r->d, table, false, &path));
     return safe_path_end(r->d->s, &path, rebuild_indexes(r, table, indexes, n));
@@ -305,7 +310,6 @@ static Status reindex_database(Reindex *r, Str name)
 
 static Status read_option(Reindex *r, const AstDefElem *e)
 {
-    Str tablespace;
     if (str_eq(e->name, STR_LIT("concurrently"))) {
         return ddl_option_bool(r->d, e, &r->concurrent);
     }
@@ -313,8 +317,8 @@ static Status read_option(Reindex *r, const AstDefElem *e)
         return ddl_option_bool(r->d, e, &r->verbose);
     }
     if (str_eq(e->name, STR_LIT("tablespace"))) {
-        TRY(ddl_option_text(r->d, e, &tablespace));
-        return ddl_check_tablespace(r->d, tablespace);
+        TRY(ddl_option_text(r->d, e, &r->tablespace));
+        return ddl_check_tablespace(r->d, r->tablespace);
     }
     return ddl_fail(r->d, e->node.location, ST_SYNTAX_ERROR, "unrecognized REINDEX option \"%s\"", e->name.p);
 }

@@ -82,6 +82,18 @@ static Status key_operator(Ddl *d, const CatIndex *x, unsigned k, const AstNames
                : unfit_operator(d, row.values, &opclass, commutes);
 }
 
+Status ddl_key_operator(Ddl *d, const CatIndex *x, unsigned k, const char *name, Oid *out_operator)
+{
+    const HeapValue type = cat_oid(x->columns[k].type.oid);
+    Str parts[] = {STR_LIT("pg_catalog"), str_from(name)};
+    CatRow row;
+    TRY(cat_find_one(d->cx, d->v, pg_type_oid_index, &type, 1, &row));
+    if (row.values != NULL && row.values[pg_type_typtype].u8 == 'b') {
+        TRY(ddl_schema_text(d, cat_get_oid(&row.values[pg_type_typnamespace]), &parts[0]));
+    }
+    return key_operator(d, x, k, &(AstNames){parts, ARRAY_LEN(parts)}, out_operator);
+}
+
 /* ---- the constraint ---- */
 
 static AstNode *part_of(const AstConstraint *c, uint32_t key, uint32_t part)

@@ -56,6 +56,8 @@ STATUS ddl_add_exclusion(Ddl *d, const CatRelation *rel, const AstConstraint *c,
 /* Reconstructs an existing constraint as the parsed clause that would add it, without its name. */
 STATUS ddl_constraint_definition(Ddl *d, Oid constraint, AstConstraint **out_clause);
 
+/* Finds the operator `name` for key `k` of the index. It is built in, or belongs to the extension of the key's type. */
+STATUS ddl_key_operator(Ddl *d, const CatIndex *x, unsigned k, const char *name, Oid *out_operator);
 /* Returns the exclusion constraint that the index enforces, or NULL if there is none. */
 const CatConstraint *ddl_exclusion_of(const CatRelation *rel, const CatIndex *x);
 

@@ -2,6 +2,7 @@
  * ddl/locale/collation.c: collations in definitions, and the statements that manage them (see collation.h).
  */
 #include "ddl/locale/collation.h"
+#include "catalog/upgrade/features.h"
 #include "types/text/icu_rules.h"
 #include "types/text/rule_cost.h"
 
@@ -49,13 +50,23 @@ Status ddl_check_key_collation(Ddl *d, const CatKeyColumn *key)
                           opclass_by_oid(key->opclass)->name);
 }
 
+#define UNICODE_FAST STR_LIT("PG_UNICODE_FAST")
+
+Status ddl_admit_unicode_fast(Ddl *d, const CollatorSpec *spec)
+{
+    const bool orders = str_eq(spec->collate, UNICODE_FAST), cases = str_eq(spec->ctype, UNICODE_FAST);
+    if (orders != cases || (cases && spec->provider != PROVIDER_LIBC)) {
+        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
+                        "the locale PG_UNICODE_FAST cannot be combined with another");
+    }
+    return cases ? feature_require(d->v->catalog, FEATURE_DDL_OF_18, "PG_UNICODE_FAST", d->cx->err) : ST_OK;
+}
+
 Status ddl_check_builtin_locale(Ddl *d, Str locale)
 {
     TRY(ddl_require_newest_format(d, "the locale provider", "builtin"));
-    if (str_eq(locale, STR_LIT("PG_UNICODE_FAST"))) {
-        return ddl_unsupported(d, -1, "the locale PG_UNICODE_FAST");
-    }
-    return str_eq(locale, STR_LIT("C")) || str_eq(locale, STR_LIT("C.UTF-8")) || str_eq(locale, STR_LIT("C.UTF8"))
+    return str_eq(locale, UNICODE_FAST) || str_eq(locale, STR_LIT("C")) || str_eq(locale, STR_LIT("C.UTF-8")) ||
+                   str_eq(locale, STR_LIT("C.UTF8"))
                ? ST_OK
                : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "invalid locale name \"%.*s\" for builtin provider",
                           (int)locale.len, locale.p);

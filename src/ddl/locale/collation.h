@@ -51,5 +51,7 @@ void ddl_tell_version(Ddl *d, const HeapValue *recorded, const HeapValue *actual
  * of the same names, and are stored as such.
  */
 STATUS ddl_check_builtin_locale(Ddl *d, Str locale);
+/* Refuses a definition that has PG_UNICODE_FAST for only a part of its locale, or before all nodes know that locale. */
+STATUS ddl_admit_unicode_fast(Ddl *d, const CollatorSpec *spec);
 
 #endif

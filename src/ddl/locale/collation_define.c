@@ -242,6 +242,7 @@ Status ddl_create_collation(Ddl *d, const AstDefineStmt *q)
     TRY(sort_options(d, &q->definition, given));
     TRY(given[FROM] != NULL ? copied_spec(d, given[FROM], &spec) : given_spec(d, given, &spec));
     TRY(text_of(d, given[RULES], &rules));
+    TRY(ddl_admit_unicode_fast(d, &spec));
     TRY(ddl_set_icu_rules(d, rules, &spec));
     TRY(text_of(d, given[VERSION], &claimed));
     TRY(find_namesake(d, name, schema, &encoding));

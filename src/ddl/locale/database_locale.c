@@ -249,6 +249,7 @@ Status database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template
     TRY(apply_options(d, options, &own));
     TRY(choose_encoding(d, options, is_empty, &own));
     TRY(ddl_set_icu_rules(d, options->icu_rules, &own));
+    TRY(ddl_admit_unicode_fast(d, &own));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &own, &collators[0]));
     TRY(catalog_open_collator(d->cx, d->v->catalog, &template, &collators[1]));
     if (!is_empty) {

@@ -355,7 +355,7 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
         }
         TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
         if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
-            TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, true)
+            TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, r->relation->inherit)
                                           : maintain_table(m, rel, &r->columns));
         }
     }

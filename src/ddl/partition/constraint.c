@@ -3,6 +3,8 @@
  *
  * All children get CHECK and NOT NULL. Only partitions get keys and foreign keys.
  */
+#include "catalog/objects/constraint.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
 #include "parse/parse.h"
@@ -49,11 +51,38 @@ static Status check_mergeable(Ddl *d, const CatRelation *rel, const CatConstrain
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "constraint \"%s\" for relation \"%s\" already exists", own->name,
                         rel->name);
     }
-    return own->no_inherit || (validated && !own->validated)
+    return own->no_inherit || (validated && !own->validated && !own->not_enforced)
                ? ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
                           "constraint \"%s\" conflicts with %s constraint on relation \"%s\"", own->name,
                           own->no_inherit ? "non-inherited" : "NOT VALID", rel->name)
                : ST_OK;
+}
+
+static Status conflicts_in_enforcement(Ddl *d, const CatRelation *rel, const CatConstraint *own)
+{
+    return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                    "constraint \"%s\" conflicts with NOT ENFORCED constraint on relation \"%s\"", own->name,
+                    rel->name);
+}
+
+/* An inherited check that is NOT ENFORCED is merged with one that is enforced. */
+static Status enforce_check(Ddl *d, const CatRelation *rel, const CatConstraint *own, bool rows)
+{
+    CatConstraint enforced = *own;
+    DdlTables children;
+    enforced.not_enforced = false;
+    TRY(catalog_set_enforced(d->cx, d->v, rel->oid, own->oid, true));
+    if (rows) {
+        TRY(ddl_validate_constraint(d, rel->oid, &enforced));
+    }
+    TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
+    for (uint32_t i = 0; i < children.n; i++) {
+        const CatConstraint *below = ddl_constraint_named(children.v[i], str_from(own->name));
+        if (below != NULL && below->not_enforced) {
+            TRY(enforce_check(d, children.v[i], below, true));
+        }
+    }
+    return ST_OK;
 }
 
 static void note_merge(Ddl *d, const CatConstraint *own)
@@ -70,6 +99,9 @@ STATUS ddl_inherit_check(Ddl *d, Oid child, const CatConstraint *check, bool row
     const CatConstraint *own = ddl_constraint_named(rel, name);
     if (own != NULL) {
         TRY(check_mergeable(d, rel, own, check->text, check->validated));
+        if (own->not_enforced && !check->not_enforced) {
+            TRY(rows || own->is_local ? conflicts_in_enforcement(d, rel, own) : enforce_check(d, rel, own, false));
+        }
         if (rows) {
             note_merge(d, own);
         }
@@ -78,13 +110,14 @@ STATUS ddl_inherit_check(Ddl *d, Oid child, const CatConstraint *check, bool row
     AstConstraint clause = {
         .node = {AST_CONSTRAINT, -1}, .kind = AST_CONSTRAINT_CHECK, .name = name, .skip_validation = !check->validated};
     clause.fk_match = check->match;
+    clause.not_enforced = check->not_enforced;
     TRY(parse_expr(&parse_stored, d->cx, check->text, strlen(check->text), &clause.expr));
     TRY(ddl_add_constraint(d, child, &clause, (Str){0}, rows));
     TRY(ddl_again(d, child, &rel));
     return ddl_set_check_origin(d, child, ddl_constraint_named(rel, name)->oid, 1, false);
 }
 
-static Status prepare_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, bool *out_merged)
+static Status prepare_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, bool rows, bool *out_merged)
 {
     BindDefinition def = {0};
     const CatConstraint *own = c->name.p != NULL ? ddl_constraint_named(rel, c->name) : NULL;
@@ -96,7 +129,10 @@ static Status prepare_check(Ddl *d, const CatRelation *rel, const AstConstraint 
         return d->only && rel->n_children > 0 && !c->no_inherit ? must_reach_children(d) : ST_OK;
     }
     TRY(bind_definition(d->cx, &d->expressions, rel, NULL, c->expr, &def));
-    TRY(check_mergeable(d, rel, own, def.text.p, !c->skip_validation));
+    TRY(check_mergeable(d, rel, own, def.text.p, !c->skip_validation && !c->not_enforced));
+    if (c->not_enforced != own->not_enforced) {
+        TRY(c->not_enforced ? conflicts_in_enforcement(d, rel, own) : enforce_check(d, rel, own, rows));
+    }
     if (c->no_inherit) {
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
                         "constraint \"%s\" conflicts with inherited constraint on relation \"%s\"", own->name,
@@ -114,7 +150,7 @@ STATUS ddl_prepare_constraint(Ddl *d, const CatRelation *rel, const AstConstrain
     DdlTables partitions;
     *out_merged = false;
     if (c->kind == AST_CONSTRAINT_CHECK) {
-        return prepare_check(d, rel, c, out_merged);
+        return prepare_check(d, rel, c, rows, out_merged);
     }
     if (rel->partitioning == NULL) {
         return ST_OK;
@@ -128,7 +164,7 @@ STATUS ddl_prepare_constraint(Ddl *d, const CatRelation *rel, const AstConstrain
                               "ALTER TABLE / ADD CONSTRAINT USING INDEX is not supported on partitioned tables")
                    : ST_OK;
     }
-    if (d->only || (c->skip_validation && rows)) {
+    if (d->only || (c->skip_validation && rows && !feature_is_active(d->v->catalog, FEATURE_DDL_OF_18))) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE,
                         "cannot %s foreign key on partitioned table \"%s\" referencing relation \"%s\"",
                         d->only ? "use ONLY for" : "add NOT VALID", rel->name, c->fk_relation->name.p);

@@ -266,7 +266,7 @@ static Status inherit_checks(Ddl *d, const CatRelation *parent, Oid table)
 {
     for (uint16_t i = 0; i < parent->n_constraints; i++) {
         CatConstraint check = parent->constraints[i];
-        check.validated = true; /* the table is empty */
+        check.validated = !check.not_enforced; /* the table is empty */
         TRY(check.type == 'c' && !check.no_inherit ? ddl_inherit_check(d, table, &check, false) : ST_OK);
     }
     return ST_OK;

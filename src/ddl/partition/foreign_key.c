@@ -7,10 +7,19 @@
  *   of that partition changes (CatConstraint.for_referenced_partition).
  */
 #include "catalog/objects/foreign.h"
+#include "catalog/index_state.h"
+#include "catalog/objects/constraint.h"
 #include "catalog/partition/key_parts.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/table/temporal.h"
 
 enum { KEYS_MAX = 32 };
+
+static bool follows_version_18(const Ddl *d)
+{
+    return d->s->facts.postgres_version >= 18 && feature_is_active(d->v->catalog, FEATURE_DDL_OF_18);
+}
 
 /* A partition has all columns of its parent. */
 static void map_columns(const CatRelation *from, const int16_t *attnums, unsigned n, const CatRelation *to,
@@ -33,6 +42,7 @@ static CatConstraintNew copy_of(const CatConstraint *c)
                               .deferrable = c->deferrable,
                               .deferred = c->deferred,
                               .not_valid = !c->validated,
+                              .not_enforced = c->not_enforced,
                               .on_update = c->on_update,
                               .on_delete = c->on_delete,
                               .match = c->match,
@@ -40,10 +50,27 @@ static CatConstraintNew copy_of(const CatConstraint *c)
                               .n_reset_keys = c->n_reset_keys};
 }
 
+/* A foreign key with a period has the operators of the referenced index, which has been locked. */
+static Status add_operators(Ddl *d, const CatConstraint *c, Oid operators[KEYS_MAX], CatConstraintNew *io)
+{
+    const CatRelation *referenced = NULL;
+    if (c->has_period) {
+        TRY(ddl_again(d, c->ref_table, &referenced));
+        cat_exclusion_operators(catalog_index_of(referenced, c->index), operators);
+        io->operators = operators;
+    }
+    return ST_OK;
+}
+
+/* Version 18 numbers the name of the whole key, which `io` has. So its dump may give any other name to another key. */
 static Status choose_name(Ddl *d, const CatRelation *table, unsigned *io_number, CatConstraintNew *io)
 {
     char joined[DDL_JOINED_BYTES];
     const char *names[KEYS_MAX];
+    if (follows_version_18(d)) {
+        *io_number += *io_number == 0;
+        return ddl_choose_next_name(d, table->schema, io->name.p, NULL, "", DDL_NAME_CONSTRAINT, io_number, &io->name);
+    }
     for (unsigned i = 0; i < io->n_keys; i++) {
         names[i] = table->columns[io->keys[i] - 1].name;
     }
@@ -83,6 +110,8 @@ static Status reference_partition(Ddl *d, const CatRelation *table, const CatCon
                         partition->name);
     }
     CatConstraintNew row = copy_of(&part);
+    Oid operators[KEYS_MAX];
+    TRY(add_operators(d, &part, operators, &row));
     TRY(choose_name(d, table, io_number, &row));
     TRY(catalog_add_foreign_key(d->cx, d->v, table, &row, &part.oid));
     TRY(catalog_set_constraint_parent(d->cx, d->v, table->oid, &part, c->oid));
@@ -116,16 +145,17 @@ static bool same_keys(const int16_t *a, const int16_t *b, unsigned n)
     return n == 0 || memcmp(a, b, n * sizeof *a) == 0;
 }
 
-static const CatConstraint *find_match(const CatRelation *partition, const CatConstraint *c)
+static const CatConstraint *find_match(const Ddl *d, const CatRelation *partition, const CatConstraint *c)
 {
     for (uint16_t i = 0; i < partition->n_constraints; i++) {
         const CatConstraint *own = &partition->constraints[i];
-        if (own->type == 'f' && own->parent == 0 && own->validated && own->ref_table == c->ref_table &&
-            own->n_keys == c->n_keys && same_keys(own->keys, c->keys, c->n_keys) &&
-            same_keys(own->ref_keys, c->ref_keys, c->n_keys) && own->n_reset_keys == c->n_reset_keys &&
-            same_keys(own->reset_keys, c->reset_keys, c->n_reset_keys) && own->deferrable == c->deferrable &&
-            own->deferred == c->deferred && own->on_update == c->on_update && own->on_delete == c->on_delete &&
-            own->match == c->match) {
+        if (own->type == 'f' && own->parent == 0 &&
+            (own->validated || own->not_enforced || !c->validated || follows_version_18(d)) &&
+            own->has_period == c->has_period && own->ref_table == c->ref_table && own->n_keys == c->n_keys &&
+            same_keys(own->keys, c->keys, c->n_keys) && same_keys(own->ref_keys, c->ref_keys, c->n_keys) &&
+            own->n_reset_keys == c->n_reset_keys && same_keys(own->reset_keys, c->reset_keys, c->n_reset_keys) &&
+            own->deferrable == c->deferrable && own->deferred == c->deferred && own->on_update == c->on_update &&
+            own->on_delete == c->on_delete && own->match == c->match) {
             return own;
         }
     }
@@ -159,11 +189,22 @@ static Status copy_to_partition(Ddl *d, const CatRelation *parent, const CatCons
     map_columns(parent, c->reset_keys, c->n_reset_keys, partition, reset_keys);
     copy.keys = keys;
     copy.reset_keys = reset_keys;
-    const CatConstraint *own = find_match(partition, &copy);
+    const CatConstraint *own = find_match(d, partition, &copy);
+    if (own != NULL && own->not_enforced != c->not_enforced) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                        "constraint \"%s\" enforceability conflicts with constraint \"%s\" on relation \"%s\"", c->name,
+                        own->name, partition->name);
+    }
+    if (own != NULL && c->validated && !own->validated) {
+        TRY(ddl_validate_constraint(d, oid, own));
+        TRY(ddl_set_in_parts(d, own->oid, pg_constraint_convalidated, cat_bool(true)));
+    }
     if (own != NULL) {
         return adopt(d, partition, own, c->oid);
     }
     CatConstraintNew row = copy_of(&copy);
+    Oid operators[KEYS_MAX];
+    TRY(add_operators(d, &copy, operators, &row));
     TRY(ddl_constraint_named(partition, row.name) != NULL ? choose_name(d, partition, &(unsigned){0}, &row) : ST_OK);
     TRY(catalog_add_constraint(d->cx, d->v, oid, &row, &copy.oid));
     TRY(catalog_set_constraint_parent(d->cx, d->v, oid, &copy, c->oid));
@@ -228,16 +269,9 @@ static Status put_join(Ddl *d, const CatRelation *table, const CatConstraint *c,
     const char *referencing = NULL, *referenced = NULL;
     TRY(ddl_full_name(d, table, &referencing));
     TRY(ddl_full_name(d, partition, &referenced));
-    strbuf_printf(sql, "SELECT 1 FROM %s%s fk JOIN %s pk ON true", table->partitioning != NULL ? "" : "ONLY ",
-                  referencing, referenced);
-    for (uint16_t i = 0; i < c->n_keys; i++) {
-        strbuf_puts(sql, " AND pk.");
-        catalog_quote(str_from(partition->columns[c->ref_keys[i] - 1].name), sql);
-        strbuf_puts(sql, " = fk.");
-        catalog_quote(str_from(table->columns[c->keys[i] - 1].name), sql);
-        strbuf_puts(sql, references_cast(table, partition, c, i));
-        references_put_collate(table, partition, c, i, sql);
-    }
+    strbuf_printf(sql, "SELECT 1 FROM %s%s fk JOIN %s pk ON ", table->partitioning != NULL ? "" : "ONLY ", referencing,
+                  referenced);
+    temporal_put_match(table, partition, c, sql);
     strbuf_puts(sql, " LIMIT 1");
     return sql->failed ? ctx_nomem(d->cx, sql->len) : ST_OK;
 }
@@ -260,7 +294,7 @@ STATUS ddl_check_unreferenced(Ddl *d, const CatRelation *partition)
         StrBuf sql;
         bool any = false;
         TRY(open_part(d, &partition->references[i], LOCK_SHARE, &table, &c));
-        if (c == NULL) {
+        if (c == NULL || c->not_enforced) {
             continue;
         }
         strbuf_init(&sql, d->cx->budget);

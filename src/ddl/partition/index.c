@@ -25,8 +25,9 @@ static const char *column_name(const CatRelation *rel, const CatKeyColumn *k)
 
 static bool same_columns(const CatRelation *parent, const CatIndex *a, const CatRelation *child, const CatIndex *b)
 {
-    bool same = a->method == b->method && a->unique == b->unique && a->nulls_not_distinct == b->nulls_not_distinct &&
-                a->immediate == b->immediate && a->n_keys == b->n_keys && a->n_columns == b->n_columns &&
+    bool same = a->method == b->method && a->unique == b->unique && a->is_temporal == b->is_temporal &&
+                a->nulls_not_distinct == b->nulls_not_distinct && a->immediate == b->immediate &&
+                a->n_keys == b->n_keys && a->n_columns == b->n_columns &&
                 (a->exclusion == NULL) == (b->exclusion == NULL) && (a->predicate == NULL) == (b->predicate == NULL);
     for (unsigned i = 0; same && i < a->n_columns; i++) {
         const CatKeyColumn *x = &a->columns[i], *y = &b->columns[i];

@@ -71,10 +71,13 @@ static Status adopt_check(Ddl *d, const CatConstraint *check, const CatRelation 
                         "child table \"%s\" has different definition for check constraint \"%s\"", child->name,
                         check->name);
     }
-    if (own->no_inherit || (check->validated && !own->validated)) {
+    if (own->no_inherit || (check->validated && !own->validated) || (own->not_enforced && !check->not_enforced)) {
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
                         "constraint \"%s\" conflicts with %s constraint on child table \"%s\"", check->name,
-                        own->no_inherit ? "non-inherited" : "NOT VALID", child->name);
+                        own->no_inherit     ? "non-inherited"
+                        : own->not_enforced ? "NOT ENFORCED"
+                                            : "NOT VALID",
+                        child->name);
     }
     return ddl_set_check_origin(d, child->oid, own->oid, own->inherited + 1, own->is_local && !is_partition);
 }

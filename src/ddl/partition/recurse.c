@@ -5,6 +5,7 @@
  * passed on in constraint.c.
  */
 #include "bind/range/hierarchy.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
 
@@ -100,7 +101,8 @@ static Status check_new_column(Ddl *d, const CatRelation *rel, const AstColumnDe
     if (rel->n_children == 0 || ddl_column(rel, def->name) != NULL) {
         return ST_OK;
     }
-    for (uint32_t i = 0; i < def->constraints.count; i++) {
+    const bool shares_identity = rel->partitioning != NULL && feature_is_active(d->v->catalog, FEATURE_DDL_OF_18);
+    for (uint32_t i = 0; i < def->constraints.count && !shares_identity; i++) {
         if (AST_CAST(def->constraints.items[i], Constraint, CONSTRAINT)->kind == AST_CONSTRAINT_IDENTITY) {
             return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
                             "cannot recursively add identity column to table that has child tables");
@@ -137,9 +139,23 @@ static Status pass_on_column(Ddl *d, Oid table, Str name)
             TRY(merge_new_column(d, c, child, own));
             continue;
         }
-        TRY(ddl_inherited_column(d, c, &column));
+        CatColumn with_default = *c; /* The rows of a partition draw their values from the parent's identity. */
+        with_default.identity = '\0';
+        TRY(ddl_inherited_column(d, &with_default, &column));
         TRY(ddl_add_column(d, child, &column));
         TRY(child->n_children > 0 ? pass_on_column(d, child->oid, name) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* From now on the partitions find the identity in their parent. */
+static Status drop_identity_defaults(Ddl *d, const DdlTables *tables, Str name)
+{
+    const AstAlterTableCmd drop = {.node = {AST_ALTER_TABLE_CMD, -1}, .kind = AST_ALTER_COLUMN_DEFAULT, .name = name};
+    const CatRelation *root = NULL;
+    TRY(ddl_again(d, tables->v[0]->oid, &root));
+    for (uint32_t i = 1; i < tables->n && ddl_column(root, name)->identity != '\0'; i++) {
+        TRY(ddl_alter_one(d, tables->v[i]->oid, &drop));
     }
     return ST_OK;
 }
@@ -266,22 +282,6 @@ static Status before_constraint(Ddl *d, const DdlTables *tables, const CatRelati
     return children_have_it ? drop_from_all(d, rel, cmd) : ST_OK;
 }
 
-static Status alter_parts(Ddl *d, const CatRelation *rel, const AstConstraint *def)
-{
-    const CatConstraint *k = ddl_constraint_named(rel, def->name);
-    if (k == NULL || k->type != 'f') {
-        return ST_OK;
-    }
-    if (k->parent != 0) {
-        const Status st = ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                                   "cannot alter constraint \"%s\" on relation \"%s\"", k->name, rel->name);
-        err_hint(d->cx->err, "You may alter the constraint it derives from, instead.");
-        return st;
-    }
-    TRY(ddl_set_in_parts(d, k->oid, pg_constraint_condeferrable, cat_bool(def->deferrable)));
-    return ddl_set_in_parts(d, k->oid, pg_constraint_condeferred, cat_bool(def->init_deferred));
-}
-
 static Status change_links(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
     if (cmd->kind == AST_ALTER_ADD_INHERIT || cmd->kind == AST_ALTER_DROP_INHERIT) {
@@ -344,7 +344,6 @@ STATUS ddl_before_subcommand(Ddl *d, const DdlTables *tables, const CatRelation 
         const CatConstraint *k = ddl_constraint_named(rel, cmd->name);
         return k != NULL ? before_constraint(d, tables, rel, k, cmd, out_done) : ST_OK;
     }
-    case AST_ALTER_ALTER_CONSTRAINT: return alter_parts(d, rel, AST_CAST(cmd->def, Constraint, CONSTRAINT));
     case AST_ALTER_SET_REL_OPTIONS: return rel->partitioning != NULL ? refuse_storage_options(d, cmd) : ST_OK;
     case AST_ALTER_SET_LOGGED:
     case AST_ALTER_SET_UNLOGGED: *out_done = rel->partitioning != NULL; return ST_OK; /* it has no rows */
@@ -356,7 +355,11 @@ STATUS ddl_after_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *
 {
     if (cmd->kind == AST_ALTER_ADD_COLUMN && before->n_children > 0) {
         const Str name = AST_CAST(cmd->def, ColumnDef, COLUMN_DEF)->name;
-        return ddl_column(before, name) == NULL ? pass_on_column(d, before->oid, name) : ST_OK;
+        if (ddl_column(before, name) != NULL) {
+            return ST_OK;
+        }
+        TRY(pass_on_column(d, before->oid, name));
+        return drop_identity_defaults(d, tables, name);
     }
     for (uint32_t i = 1; i < tables->n && is_repeated(cmd->kind); i++) {
         bool stays = false;

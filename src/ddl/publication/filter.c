@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "bind/stored/row_condition.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
 
@@ -100,7 +101,8 @@ Status publication_read_columns(Ddl *d, const CatRelation *rel, const AstNames *
             return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", name.p,
                             rel->name);
         }
-        if (c == NULL || c->generated != '\0') {
+        if (c == NULL || c->generated == 'v' ||
+            (c->generated != '\0' && !feature_is_active(d->v->catalog, FEATURE_DDL_OF_18))) {
             return ddl_fail(d, -1, ST_INVALID_COLUMN_REFERENCE,
                             "cannot use %s column \"%s\" in publication column list",
                             c == NULL ? "system" : "generated", name.p);

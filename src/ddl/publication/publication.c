@@ -5,6 +5,7 @@
 
 #include "catalog/objects/publication.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/shard/place.h"
 
 /* ---- the class ---- */
@@ -150,23 +151,46 @@ static Status read_actions(Ddl *d, const AstDefElem *e, HeapValue *io_row)
     return ST_OK;
 }
 
+static Status set_generated(Ddl *d, const AstDefElem *e, const HeapValue *row)
+{
+    Str value;
+    TRY(ddl_option_text(d, e, &value));
+    const bool is_stored = str_eq_ascii_nocase(value, STR_LIT("stored"));
+    if (!is_stored && !str_eq_ascii_nocase(value, STR_LIT("none"))) {
+        const Status st = ddl_fail(d, -1, ST_SYNTAX_ERROR, "invalid value for publication parameter \"%s\": \"%s\"",
+                                   e->name.p, value.p);
+        err_detail(d->cx->err, "Valid values are \"none\" and \"stored\".");
+        return st;
+    }
+    TRY(feature_require(d->v->catalog, FEATURE_DDL_OF_18, e->name.p, d->cx->err));
+    return publication_set_generated(d->cx, d->v, cat_get_oid(&row[pg_publication_oid]), is_stored);
+}
+
+/* io_row has the publication's OID. */
 static Status read_options(Ddl *d, const AstList *options, HeapValue *io_row)
 {
-    bool seen[2] = {false, false};
+    enum { PUBLISH, VIA_ROOT, GENERATED, OPTIONS };
+    static const char *const names[OPTIONS] = {"publish", "publish_via_partition_root", "publish_generated_columns"};
+    bool seen[OPTIONS] = {0};
     for (uint32_t i = 0; i < options->count; i++) {
         const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
-        const bool publish = str_eq(e->name, STR_LIT("publish"));
-        bool via_root = false;
-        if (!publish && !str_eq(e->name, STR_LIT("publish_via_partition_root"))) {
+        unsigned k = 0;
+        while (k < OPTIONS && !str_eq(e->name, str_from(names[k]))) {
+            k++;
+        }
+        if (k == OPTIONS) {
             return ddl_fail(d, -1, ST_SYNTAX_ERROR, "unrecognized publication parameter: \"%s\"", e->name.p);
         }
-        if (seen[publish]) {
+        if (seen[k]) {
             return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "conflicting or redundant options");
         }
-        seen[publish] = true;
-        TRY(publish ? read_actions(d, e, io_row) : ddl_option_bool(d, e, &via_root));
-        if (!publish) {
+        seen[k] = true;
+        if (k == VIA_ROOT) {
+            bool via_root = false;
+            TRY(ddl_option_bool(d, e, &via_root));
             io_row[pg_publication_pubviaroot] = cat_bool(via_root);
+        } else {
+            TRY(k == PUBLISH ? read_actions(d, e, io_row) : set_generated(d, e, io_row));
         }
     }
     return ST_OK;
@@ -184,10 +208,10 @@ Status ddl_create_publication(Ddl *d, const AstCreatePublicationStmt *q)
     TRY(check_name(d, NULL, q->name, 0));
     set_all_actions(row, true);
     row[pg_publication_pubviaroot] = cat_bool(false);
-    TRY(read_options(d, &q->options, row));
     TRY(ddl_keep_role(d, d->s->role));
     TRY(catalog_draw_oid(d->cx, d->v, &oid));
     row[pg_publication_oid] = cat_oid(oid);
+    TRY(read_options(d, &q->options, row));
     row[pg_publication_pubname] = cat_str(q->name);
     row[pg_publication_pubowner] = cat_oid(d->s->role);
     row[pg_publication_puballtables] = cat_bool(q->all_tables);

@@ -41,7 +41,7 @@ STATUS ddl_refuse_published(Ddl *d, const CatRelation *rel);
 /* Binds a row filter. 0A000 unless it consists of columns, constants and immutable built-in functions alone. */
 STATUS publication_read_filter(Ddl *d, const CatRelation *rel, AstNode *where, BindView *out);
 
-/* Resolves a column list to ascending attribute numbers, in the arena. System and generated columns are refused. */
+/* Resolves a column list to ascending attribute numbers, in the arena. System and virtual columns are refused. */
 STATUS publication_read_columns(Ddl *d, const CatRelation *rel, const AstNames *names, int16_t **out_columns);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/ddl_int.h"
 #include "ddl/role/role_int.h"
 
@@ -20,7 +21,7 @@ typedef struct DefaultKind {
 static const DefaultKind default_kinds[] = {
     {AST_OBJECT_TABLE, 'r', 'r'},    {AST_OBJECT_SEQUENCE, 'S', 's'},
     {AST_OBJECT_FUNCTION, 'f', 'f'}, {AST_OBJECT_TYPE, 'T', 'T'},
-    {AST_OBJECT_SCHEMA, 'n', 'n'},
+    {AST_OBJECT_SCHEMA, 'n', 'n'},   {AST_OBJECT_LARGEOBJECT, 'L', 'L'},
 };
 
 static const DefaultKind *kind_of_type(char type)
@@ -105,9 +106,9 @@ static Status change_in(Ddl *d, const GrantTerms *terms, const DefaultKind *k, O
     if (schemas == NULL) {
         return change(d, terms, k, role, 0);
     }
-    if (k->object == AST_OBJECT_SCHEMA) {
-        return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION,
-                        "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS");
+    if (k->object == AST_OBJECT_SCHEMA || k->object == AST_OBJECT_LARGEOBJECT) {
+        return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "cannot use IN SCHEMA clause when using GRANT/REVOKE ON %s",
+                        k->object == AST_OBJECT_SCHEMA ? "SCHEMAS" : "LARGE OBJECTS");
     }
     for (uint32_t i = 0; i < schemas->count; i++) {
         CatObject o;
@@ -140,6 +141,9 @@ STATUS ddl_alter_default_privileges(Ddl *d, const AstAlterDefaultPrivilegesStmt 
     }
     while (k->object != q->action->object_kind) {
         k++;
+    }
+    if (k->object == AST_OBJECT_LARGEOBJECT) {
+        TRY(feature_require(d->v->catalog, FEATURE_DDL_OF_18, "ON LARGE OBJECTS", d->cx->err));
     }
     TRY(grant_read_terms(d, q->action, acl_possible(k->acl), &terms));
     if (terms.columns) {

@@ -196,8 +196,8 @@ static Status drop_item(Ddl *d, const Item *item, Oid role, Oid heir, CatAddress
                : item->table == CAT_pg_attribute ? grant_columns_forget_role(d, item->oid, role, heir)
                                                  : grant_forget_role(d, item->table, item->oid, role, heir);
     }
-    if (item->table == CAT_pg_database) {
-        return ST_OK; /* databases stay, as in PostgreSQL */
+    if (item->table == CAT_pg_database || item->table == CAT_pg_tablespace) {
+        return ST_OK; /* These stay, as in PostgreSQL */
     }
     TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
     TRY(gone ? ST_OK : is_part(d, item, &part));

@@ -4,6 +4,7 @@
 #include "catalog/objects/record_domain.h"
 #include "catalog/rights/parameter.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
@@ -41,14 +42,16 @@ static Status read_language(Ddl *d, const AstCreateFunctionStmt *q, const AstDef
     return ST_OK;
 }
 
-/* A routine puts its result together from fields, and nothing would check the whole. */
-static Status refuse_record_domain(Ddl *d, Oid type)
+/* A node of an earlier release would not check such a result. */
+static Status admit_record_domain(Ddl *d, Oid type)
 {
     CatObject base = {0};
     Oid oid = 0;
     TRY(catalog_below_domains(d->cx, d->v, type, &oid));
     TRY(oid != type ? catalog_object(d->cx, d->v, CAT_TYPE, oid, &base) : ST_OK);
-    return base.relation != 0 ? ddl_unsupported(d, -1, "a result of a domain over a composite type") : ST_OK;
+    return base.relation != 0 ? catalog_require_format(d->v->catalog, feature_format(FEATURE_VIEW_ROW_COLUMNS),
+                                                       "a result of a domain over type", base.name, d->cx->err)
+                              : ST_OK;
 }
 
 static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io)
@@ -65,7 +68,7 @@ static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io
                         "function result type must be %s because of OUT parameters", name);
     }
     io->row[pg_proc_prorettype] = cat_oid(type);
-    TRY(refuse_record_domain(d, type));
+    TRY(admit_record_domain(d, type));
     return routine_check_polymorphic(d, io, type, "result");
 }
 

@@ -10,7 +10,9 @@
 #include "ddl/foreign/foreign.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
+#include "ddl/table/alter_constraint.h"
 #include "ddl/table/not_null.h"
+#include "ddl/tablespace/tablespace.h"
 #include "ddl/type/stored_records.h"
 #include "ddl/table/typed_table.h"
 #include "ddl/wrong_kind.h"
@@ -463,23 +465,6 @@ static Status validate_constraint(Alter *a, const CatRelation *rel, const AstAlt
                           rel->name);
 }
 
-/* When it is checked, which only a foreign key can change. */
-static Status alter_constraint(Alter *a, const CatRelation *rel, const AstConstraint *def)
-{
-    const CatConstraint *c = ddl_constraint_named(rel, def->name);
-    Ddl *d = a->d;
-    if (c == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" of relation \"%s\" does not exist", def->name.p,
-                        rel->name);
-    }
-    if (c->type != 'f') {
-        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE,
-                        "constraint \"%s\" of relation \"%s\" is not a foreign key constraint", def->name.p, rel->name);
-    }
-    TRY(catalog_set_constraint(d->cx, d->v, a->oid, c->oid, pg_constraint_condeferrable, cat_bool(def->deferrable)));
-    return catalog_set_constraint(d->cx, d->v, a->oid, c->oid, pg_constraint_condeferred, cat_bool(def->init_deferred));
-}
-
 static Status give_sequence(Ddl *d, Oid sequence, void *owner)
 {
     return catalog_set_owner(d->cx, d->v, sequence, *(const Oid *)owner);
@@ -547,14 +532,14 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
         return ddl_add_constraint(a->d, a->oid, AST_CAST(cmd->def, Constraint, CONSTRAINT), (Str){0}, true);
     case AST_ALTER_DROP_CONSTRAINT: return drop_constraint(a, rel, cmd);
     case AST_ALTER_VALIDATE_CONSTRAINT: return validate_constraint(a, rel, cmd);
-    case AST_ALTER_ALTER_CONSTRAINT: return alter_constraint(a, rel, AST_CAST(cmd->def, Constraint, CONSTRAINT));
+    case AST_ALTER_ALTER_CONSTRAINT: return ddl_alter_constraint(a->d, rel, AST_CAST(cmd->def, Constraint, CONSTRAINT));
     case AST_ALTER_CHANGE_OWNER: return change_owner(a, rel, cmd->new_owner);
     case AST_ALTER_SET_REL_OPTIONS:
     case AST_ALTER_RESET_REL_OPTIONS:
         TRY(ddl_refuse_placement_options(a->d, rel->kind, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items));
         return ddl_set_options(a->d, a->oid, rel->kind, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items,
                                cmd->kind == AST_ALTER_RESET_REL_OPTIONS);
-    case AST_ALTER_SET_TABLE_SPACE: return ddl_check_tablespace(a->d, cmd->name);
+    case AST_ALTER_SET_TABLE_SPACE: return tablespace_move(a->d, a->oid, cmd->name);
     case AST_ALTER_SET_ACCESS_METHOD: return ddl_check_table_method(a->d, cmd->name);
     case AST_ALTER_SET_LOGGED: return ddl_set_persistence(a->d, rel, 'p');
     case AST_ALTER_SET_UNLOGGED: return ddl_set_persistence(a->d, rel, 'u');

@@ -3,13 +3,17 @@
  */
 #include <stdio.h>
 
+#include "catalog/objects/constraint.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/objects/record_domain.h"
 #include "ddl/foreign/foreign.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
 #include "ddl/shard/place.h"
+#include "ddl/table/temporal.h"
+#include "ddl/tablespace/tablespace.h"
 #include "session/access/code_privileges.h"
 
 /* ---- NOT NULL ---- */
@@ -74,7 +78,8 @@ static Status add_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, 
                           .text = def.text,
                           .match = c->fk_match,
                           .no_inherit = c->no_inherit,
-                          .not_valid = c->skip_validation && rows};
+                          .not_enforced = c->not_enforced,
+                          .not_valid = c->not_enforced || (c->skip_validation && rows)};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
     TRY(ddl_depends_on_named(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, &def));
     return rows && !k.not_valid ? check_rows(d, rel, name, def.text) : ST_OK;
@@ -207,7 +212,11 @@ static Status add_key(Ddl *d, const CatRelation *rel, const AstConstraint *c, St
                      .columns = keys,
                      .n_columns = all,
                      .n_keys = n};
+    if (c->has_period) {
+        return temporal_add_key(d, rel, c, &x, rows);
+    }
     TRY(ddl_make_index(d, rel->oid, &x, &c->options, rows, &index));
+    TRY(tablespace_place_leniently(d, index, c->tablespace));
     return constrain(d, rel, c, name, attnums, n, index);
 }
 
@@ -305,6 +314,7 @@ typedef struct ForeignKey {
     int16_t keys[KEYS_MAX], ref_keys[KEYS_MAX], reset[KEYS_MAX];
     uint32_t n, n_ref, n_reset;
     const CatIndex *index;
+    bool has_period;
 } ForeignKey;
 
 static Status named_keys(Ddl *d, const CatRelation *rel, const Str *names, uint32_t n, int16_t *out)
@@ -347,8 +357,11 @@ static Status referenced_index(Ddl *d, const AstConstraint *c, ForeignKey *f)
     }
     for (uint16_t x = 0; x < f->parent->n_indexes && (f->index == NULL || !f->index->immediate); x++) {
         const CatIndex *index = &f->parent->indexes[x];
-        bool fits = primary ? index->primary
-                            : index->unique && index->valid && index->n_keys == f->n_ref && index->computed == NULL;
+        const bool is_key = c->has_period ? index->is_temporal : index->unique && index->computed == NULL;
+        bool fits = primary ? index->primary : is_key && index->valid && index->n_keys == f->n_ref;
+        if (fits && !primary && c->has_period) {
+            fits = index->columns[f->n_ref - 1].attnum == f->ref_keys[f->n_ref - 1];
+        }
         for (uint16_t k = 0; k < index->n_keys && fits && !primary; k++) {
             fits = has_key(f->ref_keys, f->n_ref, index->columns[k].attnum);
         }
@@ -361,6 +374,7 @@ static Status referenced_index(Ddl *d, const AstConstraint *c, ForeignKey *f)
                                   "there is no unique constraint matching given keys for referenced table \"%s\"",
                                   f->parent->name);
     }
+    TRY(temporal_check_index(d, c, f->index));
     if (!f->index->immediate) {
         return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                         "cannot use a deferrable %s for referenced table \"%s\"",
@@ -407,19 +421,18 @@ static Status orphans_query(Ddl *d, const CatRelation *child, const CatRelation 
         strbuf_puts(sb, i == 0 ? "SELECT " : ", ");
         put_column("fk", child, c->keys[i], sb);
     }
-    strbuf_printf(sb, " FROM %s%s fk LEFT JOIN %s%s pk ON ", child->partitioning != NULL ? "" : "ONLY ", child_name,
-                  parent->partitioning != NULL ? "" : "ONLY ", parent_name);
-    for (uint16_t i = 0; i < c->n_keys; i++) {
-        strbuf_puts(sb, i == 0 ? "" : " AND ");
-        put_column("pk", parent, c->ref_keys[i], sb);
-        strbuf_puts(sb, " = ");
-        put_column("fk", child, c->keys[i], sb);
-        strbuf_puts(sb, references_cast(child, parent, c, i));
-        references_put_collate(child, parent, c, i, sb);
+    strbuf_printf(sb, " FROM %s%s fk", child->partitioning != NULL ? "" : "ONLY ", child_name);
+    if (c->has_period) {
+        strbuf_puts(sb, " WHERE ");
+        TRY(temporal_put_uncovered(d, child, parent, c, sb));
+    } else {
+        strbuf_printf(sb, " LEFT JOIN %s%s pk ON ", parent->partitioning != NULL ? "" : "ONLY ", parent_name);
+        temporal_put_match(child, parent, c, sb);
+        strbuf_puts(sb, " WHERE ");
+        put_column("pk", parent, c->ref_keys[0], sb);
+        strbuf_puts(sb, " IS NULL");
     }
-    strbuf_puts(sb, " WHERE ");
-    put_column("pk", parent, c->ref_keys[0], sb);
-    strbuf_puts(sb, " IS NULL AND (");
+    strbuf_puts(sb, " AND (");
     for (uint16_t i = 0; i < c->n_keys; i++) {
         strbuf_puts(sb, i == 0 ? "" : c->match == 'f' ? " OR " : " AND ");
         put_column("fk", child, c->keys[i], sb);
@@ -500,7 +513,7 @@ static Status check_types(Ddl *d, Str name, const ForeignKey *f)
     for (uint32_t i = 0; i < f->n; i++) {
         char child[TYPE_NAME_BYTES], parent[TYPE_NAME_BYTES];
         const CatColumn *a = &f->child->columns[f->keys[i] - 1], *b = &f->parent->columns[f->ref_keys[i] - 1];
-        if (!is_comparable(a, b)) {
+        if (f->has_period && i + 1 == f->n ? a->value_type.oid != b->value_type.oid : !is_comparable(a, b)) {
             type_name_text(a->type, child);
             type_name_text(b->type, parent);
             Status st =
@@ -579,7 +592,8 @@ static Status may_reference(Ddl *d, const ForeignKey *f)
 /* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
-    ForeignKey f = {.child = rel};
+    ForeignKey f = {.child = rel, .has_period = c->has_period};
+    Oid operators[CAT_INDEX_COLUMNS_MAX];
     DdlTables partitions;
     Str name;
     Oid oid;
@@ -601,11 +615,15 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
     TRY(check_persistence(d, &f));
     TRY(named_keys(d, f.child, names, f.n, f.keys));
     TRY(reset_columns(d, c, &f));
+    TRY(temporal_check_clauses(d, c));
     TRY(referenced_index(d, c, &f));
     TRY(check_generated_keys(d, c, &f));
     TRY(may_reference(d, &f));
     TRY(foreign_name(d, c, &f, &name));
     TRY(check_types(d, name, &f));
+    if (c->has_period) {
+        cat_exclusion_operators(f.index, operators);
+    }
     CatConstraintNew k = {.name = name,
                           .type = 'f',
                           .keys = f.keys,
@@ -615,7 +633,9 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
                           .ref_keys = f.ref_keys,
                           .deferrable = c->deferrable,
                           .deferred = c->init_deferred,
-                          .not_valid = c->skip_validation && rows,
+                          .operators = c->has_period ? operators : NULL,
+                          .not_enforced = c->not_enforced,
+                          .not_valid = c->not_enforced || (c->skip_validation && rows),
                           .on_update = c->fk_update,
                           .on_delete = c->fk_delete,
                           .match = c->fk_match,
@@ -648,6 +668,7 @@ STATUS ddl_check_foreign_key(Ddl *d, Oid child, Oid constraint)
     }
     TRY(ddl_again(d, c->ref_table, &f.parent));
     f.n = c->n_keys;
+    f.has_period = c->has_period;
     memcpy(f.keys, c->keys, c->n_keys * sizeof *f.keys);
     memcpy(f.ref_keys, c->ref_keys, c->n_ref_keys * sizeof *f.ref_keys);
     TRY(check_types(d, str_from(c->name), &f));
@@ -659,6 +680,9 @@ STATUS ddl_validate_constraint(Ddl *d, Oid table, const CatConstraint *c)
     const CatRelation *rel = NULL;
     if (c->validated) {
         return ST_OK;
+    }
+    if (c->not_enforced) {
+        return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "cannot validate NOT ENFORCED constraint");
     }
     if (c->type == 'c') {
         TRY(ddl_again(d, table, &rel));
@@ -691,6 +715,9 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
     if (c->kind == AST_CONSTRAINT_NOT_NULL) {
         TRY(ddl_again(d, table, &rel));
         return not_null_add(d, rel, c, column, rows);
+    }
+    if (c->not_enforced) {
+        TRY(feature_require(d->v->catalog, FEATURE_DDL_OF_18, "NOT ENFORCED", d->cx->err));
     }
     TRY(not_null_release_name(d, table, c->name));
     TRY(ddl_again(d, table, &rel));

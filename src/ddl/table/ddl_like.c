@@ -8,6 +8,7 @@
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/role/handover.h"
 #include "ddl/table/not_null.h"
+#include "ddl/tablespace/tablespace.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -115,6 +116,7 @@ static Status copy_check(Ddl *d, const DdlLike *like, const CatConstraint *k)
                            .kind = AST_CONSTRAINT_CHECK,
                            .name = str_from(k->name),
                            .fk_match = k->match,
+                           .not_enforced = k->not_enforced,
                            .no_inherit = k->no_inherit};
     TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &check.expr));
     TRY(ddl_add_constraint(d, like->table, &check, (Str){0}, false));
@@ -157,6 +159,7 @@ static Status copy_key(Ddl *d, const DdlLike *like, const CatConstraint *k, cons
                          .keys = {names, x->n_keys},
                          .including = {names + x->n_keys, (uint32_t)(x->n_columns - x->n_keys)},
                          .nulls_not_distinct = x->nulls_not_distinct,
+                         .has_period = k->has_period,
                          .deferrable = k->deferrable,
                          .init_deferred = k->deferred};
     return ddl_add_constraint(d, like->table, &key, (Str){0}, like->rows);
@@ -192,6 +195,7 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
 {
     const CatRelation *before = NULL, *now = NULL;
     AstIndexStmt *stmt = NULL;
+    Oid tablespace = 0;
     const CatConstraint *k = ddl_constraint_of_index(like->from, x->oid);
     if (catalog_index_takes_row(x)) {
         const Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot convert whole-row table reference");
@@ -211,7 +215,8 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
         TRY(take_expressions(d, x, &stmt->params, &stmt->where));
         TRY(ddl_create_index(d, stmt));
     }
-    if (!(like->options & AST_LIKE_COMMENTS)) {
+    TRY(tablespace_of(d, x->oid, &tablespace));
+    if (!(like->options & AST_LIKE_COMMENTS) && tablespace == 0) {
         return ST_OK;
     }
     TRY(ddl_again(d, like->table, &now));
@@ -220,7 +225,10 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
         for (uint16_t n = 0; n < before->n_indexes; n++) {
             is_new &= before->indexes[n].oid != now->indexes[i].oid;
         }
-        if (is_new) {
+        if (is_new && tablespace != 0) {
+            TRY(tablespace_set(d, now->indexes[i].oid, tablespace));
+        }
+        if (is_new && (like->options & AST_LIKE_COMMENTS)) {
             TRY(ddl_copy_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0},
                                  (CatAddress){CLASS_RELATION, now->indexes[i].oid, 0}));
         }

@@ -18,6 +18,7 @@
 #include "ddl/table/history.h"
 #include "ddl/maintain/statistics_define.h"
 #include "ddl/table/relabel.h"
+#include "ddl/tablespace/tablespace.h"
 #include "ddl/type/stored_records.h"
 #include "expr/refute.h"
 #include "parse/parse.h"
@@ -42,7 +43,7 @@ typedef struct Remade {
     AstConstraint *exclusion; /* in its place, if the index is that of an exclusion constraint */
     Str comment, constraint_comment;
     bool clustered, replica_identity;
-    Oid oid;
+    Oid oid, tablespace;
     CatDependency *dependents; /* among them the foreign keys that reference it */
     uint32_t n_dependents;
 } Remade;
@@ -487,6 +488,7 @@ static Status drop_computed_indexes(Retype *r)
             m->clustered = x->clustered;
             m->replica_identity = x->replica_identity;
             m->oid = x->oid;
+            TRY(tablespace_of(d, x->oid, &m->tablespace));
             TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_RELATION, x->oid, 0}, &m->dependents,
                                    &m->n_dependents));
             TRY(ddl_index_definition(d, x->oid, &m->stmt));
@@ -537,6 +539,7 @@ static Status make_again(Retype *r, const Remade *m)
             if (m->replica_identity) {
                 TRY(catalog_flag_index(d->cx, d->v, now, pg_index_indisreplident, x->oid));
             }
+            TRY(tablespace_set(d, x->oid, m->tablespace));
             TRY(move_foreign_keys(d, m, x->oid));
             return m->comment.len > 0 ? ddl_set_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0}, m->comment) : ST_OK;
         }

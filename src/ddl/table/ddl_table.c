@@ -13,6 +13,7 @@
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
 #include "ddl/table/typed_table.h"
+#include "ddl/tablespace/tablespace.h"
 #include "types/system_row.h"
 
 /* ---- column definitions ---- */
@@ -541,7 +542,7 @@ static bool is_redundant(const Create *c, uint32_t at)
         uint32_t n_a = n->column.len != 0 ? 1 : n->c->keys.count, n_b = o->column.len != 0 ? 1 : o->c->keys.count;
         bool same = rank(n) == 2 && (rank(o) == 1 || rank(o) == 2) && before && n_a == n_b && n->c->name.p == NULL;
         same = same && n->c->deferrable == o->c->deferrable && n->c->init_deferred == o->c->init_deferred &&
-               n->c->nulls_not_distinct == o->c->nulls_not_distinct;
+               n->c->nulls_not_distinct == o->c->nulls_not_distinct && n->c->has_period == o->c->has_period;
         for (uint32_t k = 0; same && k < n_a; k++) {
             same = str_eq(a[k], b[k]);
         }
@@ -627,6 +628,7 @@ static Status create(Ddl *d, const AstCreateStmt *q, const AstCreateForeignTable
     TRY(foreign != NULL ? foreign_table_create(d, foreign, schema, c.as_new, c.n_columns, &c.oid)
                         : catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
     TRY(set_persistence(d, q, c.oid, schema));
+    TRY(tablespace_place(d, c.oid, q->tablespace, q->partition_bound != NULL ? parents.v[0]->oid : 0));
     TRY(default_acl_of_relation(d, 'r', c.oid, schema));
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
     TRY(q->of_type != NULL ? typed_table_set(d, c.oid, q->of_type) : ST_OK);

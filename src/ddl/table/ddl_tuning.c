@@ -83,18 +83,7 @@ STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const
     return cmd->kind == AST_ALTER_SET_STORAGE ? set_storage(d, rel, c, word) : set_compression(d, rel, c, word);
 }
 
-/* ---- TABLESPACE, ACCESS METHOD ---- */
-
-STATUS ddl_check_tablespace(Ddl *d, Str name)
-{
-    if (name.p == NULL || str_eq(name, STR_LIT("pg_default"))) {
-        return ST_OK;
-    }
-    return str_eq(name, STR_LIT("pg_global"))
-               ? ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
-                          "only shared relations can be placed in pg_global tablespace")
-               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", name.p);
-}
+/* ---- ACCESS METHOD ---- */
 
 STATUS ddl_check_table_method(Ddl *d, Str name)
 {
@@ -126,7 +115,7 @@ static Status may_identify(Ddl *d, const CatRelation *rel, const CatIndex *x)
         const CatConstraint *c = &rel->constraints[i];
         deferrable |= c->index == x->oid && c->type != 'f' && c->deferrable;
     }
-    if (!x->unique) {
+    if (!x->unique && !x->is_temporal) {
         return bad_identity(d, x, ST_WRONG_OBJECT_TYPE, "non-unique");
     }
     if (deferrable) {

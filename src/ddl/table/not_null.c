@@ -241,6 +241,107 @@ Status not_null_add(Ddl *d, const CatRelation *rel, const AstConstraint *clause,
     return add_row(d, rel->oid, c->attnum, name, true);
 }
 
+/* ---- INHERIT and NO INHERIT ---- */
+
+static Status begin_inheriting(Ddl *d, const CatRelation *rel, const CatColumn *c, const CatConstraint *check)
+{
+    DdlTables children;
+    TRY(catalog_set_constraint(d->cx, d->v, rel->oid, check->oid, pg_constraint_connoinherit, cat_bool(false)));
+    TRY(ddl_again(d, rel->oid, &rel));
+    if (check->validated) {
+        return ddl_set_not_null(d, rel, &rel->columns[c->attnum - 1], true);
+    }
+    TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
+    for (uint32_t i = 0; i < children.n; i++) {
+        if (!not_null_is_met(rel, check, children.v[i])) {
+            TRY(ddl_inherit_check(d, children.v[i]->oid, check, true));
+        }
+    }
+    return ST_OK;
+}
+
+/* The children keep the constraint as their own. */
+static Status release_children(Ddl *d, const CatRelation *rel, const CatColumn *c)
+{
+    DdlTables children;
+    TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
+    for (uint32_t i = 0; i < children.n; i++) {
+        const CatRelation *child = children.v[i];
+        NotNull own;
+        TRY(catalog_not_null(d->cx, d->v, child, ddl_column(child, str_from(c->name)), &own));
+        if (own.row != NULL) {
+            TRY(ddl_set_check_origin(d, child->oid, own.oid, own.row->inherited > 0 ? own.row->inherited - 1 : 0,
+                                     true));
+        } else if (own.oid != 0 && ddl_constraint_named(child, str_from(own.name)) == NULL) {
+            TRY(add_row(d, child->oid, ddl_column(child, str_from(c->name))->attnum, str_from(own.name), true));
+        }
+    }
+    return ST_OK;
+}
+
+static bool needs_attnotnull(const CatRelation *rel, const CatColumn *c)
+{
+    bool needs = c->identity != '\0';
+    for (const CatIndex *x = rel->indexes; x < rel->indexes + rel->n_indexes; x++) {
+        for (unsigned k = 0; k < x->n_keys; k++) {
+            needs |= (x->primary || x->replica_identity) && x->columns[k].attnum == c->attnum;
+        }
+    }
+    return needs;
+}
+
+/* Only the checked form can say NO INHERIT. */
+static Status end_inheriting(Ddl *d, const CatRelation *rel, const CatColumn *c, const NotNull *own)
+{
+    const AstConstraint clause = {.node = {AST_CONSTRAINT, -1}, .name = str_from(own->name), .no_inherit = true};
+    Str comment;
+    TRY(release_children(d, rel, c));
+    if (!c->not_null) {
+        return catalog_set_constraint(d->cx, d->v, rel->oid, own->oid, pg_constraint_connoinherit, cat_bool(true));
+    }
+    if (needs_attnotnull(rel, c)) {
+        return ddl_unsupported(d, -1, "NO INHERIT for the NOT NULL constraint of a key or identity column");
+    }
+    TRY(ddl_comment_of(d, (CatAddress){CLASS_CONSTRAINT, own->oid, 0}, &comment));
+    TRY(not_null_drop(d, rel, c));
+    TRY(ddl_again(d, rel->oid, &rel));
+    TRY(add_checked(d, rel, &rel->columns[c->attnum - 1], &clause, false));
+    TRY(ddl_again(d, rel->oid, &rel));
+    const CatAddress check = {CLASS_CONSTRAINT, ddl_constraint_named(rel, clause.name)->oid, 0};
+    return comment.len > 0 ? ddl_set_comment(d, check, comment) : ST_OK;
+}
+
+Status not_null_set_inherit(Ddl *d, const CatRelation *rel, Str name, bool inherits, bool *out_found)
+{
+    const CatConstraint *row = ddl_constraint_named(rel, name);
+    const CatColumn *c = NULL;
+    NotNull own;
+    if (row != NULL && cat_is_not_null_check(row)) {
+        c = &rel->columns[row->keys[0] - 1];
+        TRY(catalog_not_null(d->cx, d->v, rel, c, &own));
+    } else {
+        TRY(find(d, rel, name, &c, &own));
+    }
+    *out_found = c != NULL;
+    if (c == NULL || own.no_inherit != inherits) {
+        return ST_OK;
+    }
+    TRY(feature_require(d->v->catalog, FEATURE_DDL_OF_18, "ALTER CONSTRAINT ... INHERIT", d->cx->err));
+    if (inherits) {
+        ASSERT(own.row != NULL);
+        return begin_inheriting(d, rel, c, own.row);
+    }
+    if (rel->partitioning != NULL) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "not-null constraint \"%s\" on partitioned table \"%s\" cannot be NO INHERIT", own.name,
+                        rel->name);
+    }
+    return own.inherited > 0
+               ? ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                          "cannot alter inherited constraint \"%s\" on relation \"%s\"", own.name, rel->name)
+               : end_inheriting(d, rel, c, &own);
+}
+
 /* ---- dropping and validating ---- */
 
 Status not_null_drop(Ddl *d, const CatRelation *rel, const CatColumn *c)

@@ -65,5 +65,7 @@ STATUS not_null_keep_names(Ddl *d, const CatRelation *from, Oid table);
  * take it.
  */
 STATUS not_null_release_name(Ddl *d, Oid table, Str name);
+/* Executes ALTER CONSTRAINT ... [NO] INHERIT. *out_found is false if the table has no NOT NULL constraint of this name. */
+STATUS not_null_set_inherit(Ddl *d, const CatRelation *rel, Str name, bool inherits, bool *out_found);
 
 #endif

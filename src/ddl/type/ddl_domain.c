@@ -6,6 +6,7 @@
  */
 #include "catalog/rights/authorship.h"
 #include "ddl/locale/collation.h"
+#include "ddl/type/domain_not_null.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 #include "session/access/code_privileges.h"
@@ -88,6 +89,9 @@ static Status bind_check(Ddl *d, const CatObject *o, const ValueType *base, cons
     if (c->no_inherit) {
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
                         "check constraints for domains cannot be marked NO INHERIT");
+    }
+    if (c->name.p != NULL && d->s->facts.postgres_version < 17) { /* There a NOT NULL does not occupy its name. */
+        TRY(domain_not_null_forget(d, o->oid, c->name));
     }
     if (c->name.p != NULL) {
         TRY(has_constraint(d, o->oid, c->name, &same));
@@ -198,6 +202,8 @@ STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
         if (c->kind == AST_CONSTRAINT_CHECK) {
             TRY(bind_check(d, &o, &base, c, &name, &def));
             TRY(add_check(d, o.oid, name, &def, true));
+        } else if (c->kind == AST_CONSTRAINT_NOT_NULL) {
+            TRY(domain_not_null_name(d, &o, c->name));
         }
     }
     return ST_OK;
@@ -309,10 +315,11 @@ static Status set_default(Ddl *d, const CatObject *o, const ValueType *base, Ast
     return catalog_set_type(d->cx, d->v, o->oid, pg_type_typdefault, text.len != 0 ? cat_str(shown) : heap_null());
 }
 
-static Status set_not_null(Ddl *d, const CatObject *o, bool not_null)
+static Status set_not_null(Ddl *d, const CatObject *o, bool not_null, Str name)
 {
     static const Trial trial = {"pg_catalog.num_nulls(value) = 0", "contains null values", ST_NOT_NULL_VIOLATION, 0};
     TRY(not_null ? try_users(d, &trial, o->oid, o->oid, false) : ST_OK);
+    TRY(not_null ? domain_not_null_name(d, o, name) : domain_not_null_forget(d, o->oid, (Str){0}));
     return catalog_set_type(d->cx, d->v, o->oid, pg_type_typnotnull, cat_bool(not_null));
 }
 
@@ -328,9 +335,9 @@ static Status add_constraint(Ddl *d, const CatObject *o, const ValueType *base, 
 {
     BindDefinition def;
     Str name;
-    if (c->kind == AST_CONSTRAINT_NOT_NULL) { /* as in CREATE DOMAIN, its name is not kept */
+    if (c->kind == AST_CONSTRAINT_NOT_NULL) {
         TRY(ddl_require_newest_format(d, "syntax", "ALTER DOMAIN ... ADD NOT NULL"));
-        return set_not_null(d, o, true);
+        return set_not_null(d, o, true, c->name);
     }
     if (c->kind != AST_CONSTRAINT_CHECK) {
         return not_for_domains(d, c);
@@ -350,8 +357,16 @@ static Status no_constraint(Ddl *d, const CatObject *o, Str name)
 static Status drop_constraint(Ddl *d, const AstAlterDomainStmt *q, const CatObject *o)
 {
     CatRow row;
+    const bool spares_not_null = q->missing_ok && d->s->facts.postgres_version < 17;
+    if (!spares_not_null) {
+        TRY(domain_not_null_store(d, o, q->name));
+    }
     TRY(has_constraint(d, o->oid, q->name, &row));
-    if (row.values == NULL && q->missing_ok) {
+    const bool is_not_null = row.values != NULL && row.values[pg_constraint_contype].u8 == 'n';
+    if (is_not_null && !spares_not_null) {
+        return set_not_null(d, o, false, (Str){0});
+    }
+    if ((row.values == NULL || is_not_null) && q->missing_ok) {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "constraint \"%s\" of domain \"%s\" does not exist, skipping",
                        q->name.p, o->name);
         return ST_OK;
@@ -394,8 +409,8 @@ STATUS ddl_alter_domain(Ddl *d, const AstAlterDomainStmt *q)
     session_types_changed(d->s);
     switch (q->kind) {
     case 'T': return set_default(d, &o, &base, q->def);
-    case 'N': return set_not_null(d, &o, false);
-    case 'O': return set_not_null(d, &o, true);
+    case 'N': return set_not_null(d, &o, false, (Str){0});
+    case 'O': return set_not_null(d, &o, true, (Str){0});
     case 'C': return add_constraint(d, &o, &base, AST_CAST(q->def, Constraint, CONSTRAINT));
     case 'X': return drop_constraint(d, q, &o);
     case 'V': return validate(d, &o, q->name);
@@ -411,6 +426,7 @@ STATUS ddl_rename_domain_constraint(Ddl *d, const AstNames *names, Str old_name,
     char shown[TYPE_NAME_BYTES];
     TRY(open_domain(d, names, &o, &base));
     type_name_text(o.oid, shown);
+    TRY(domain_not_null_store(d, &o, old_name));
     TRY(has_constraint(d, o.oid, old_name, &row));
     if (row.values == NULL) {
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for domain %s does not exist", old_name.p,

@@ -63,7 +63,9 @@ STATUS ddl_keep_type(Ddl *d, Oid type)
     if (type < OID_FIRST_NORMAL && type_needs_catalog(type)) {
         return ddl_unsupported(d, -1, "a column of a system relation's row type");
     }
-    return row == NULL || row->kind != 'v' ? ST_OK : ddl_unsupported(d, -1, "a column of a view's row type");
+    return row == NULL || row->kind != 'v'
+               ? ST_OK
+               : feature_require(d->v->catalog, FEATURE_VIEW_ROW_COLUMNS, row->name, d->cx->err);
 }
 
 STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type)
@@ -139,7 +141,7 @@ STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAd
         TRY(ddl_open_oid(d, a.oid, LOCK_SHARE, &rel));
         if (rel->kind == 'r' || rel->kind == 'm') {
             *out = a;
-        } else if (rel->kind == 'c') {
+        } else if (rel->kind == 'c' || rel->kind == 'v') {
             TRY(ddl_stored_column(d, rel->row_type, skip, arg, out));
         }
     }
@@ -165,6 +167,9 @@ STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out)
         } else if (a.class_id == CLASS_RELATION && a.sub != 0) {
             TRY(ddl_again(d, a.oid, &rel));
             TRY(rel->kind == 'c' ? ddl_stored_value(d, rel->row_type, out) : ST_OK);
+            if (rel->kind == 'v') {
+                TRY(ddl_stored_column(d, rel->row_type, NULL, NULL, out));
+            }
             *out = cat_is_table(rel) ? a : *out;
         } else if (by[i].type == 'n' && a.class_id != CLASS_FUNCTION) { /* not the type's own relation */
             TRY(a.class_id == CLASS_RELATION ? ddl_again(d, a.oid, &rel) : ST_OK);

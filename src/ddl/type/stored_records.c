@@ -95,10 +95,12 @@ static Status find_holders(Holders *h, Oid type)
             continue;
         }
         TRY(ddl_again(d, a.oid, &rel));
-        if (rel->kind == 'v' || rel->kind == 'i' || (cat_is_table(rel) && h->skip != NULL && h->skip(h->arg, a))) {
+        if (rel->kind == 'i' || (cat_is_table(rel) && h->skip != NULL && h->skip(h->arg, a))) {
             continue;
         }
-        TRY(note_holder(h, rel));
+        if (rel->kind != 'v') { /* A view stores nothing, but a table may store its rows. */
+            TRY(note_holder(h, rel));
+        }
         TRY(find_holders(h, rel->row_type));
     }
     return find_indexes(h, type);

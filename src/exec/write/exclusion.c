@@ -24,7 +24,27 @@ typedef struct Check {
     HeapValue *fetched, *other; /* those columns of another row, and the same as a physical row */
 } Check;
 
+static Status call_operator(Writer *w, const OperRow *oper, const ValueType *t, ExprValue *a, ExprValue *b, bool *out);
+
 /* ---- the row ---- */
+
+/* An empty period overlaps nothing, not even itself, so any number of rows could have the same key. */
+static Status refuse_empty_period(Check *c, const HeapValue *period)
+{
+    Writer *w = c->w;
+    const unsigned last = c->index->n_keys - 1U;
+    const CatKeyColumn *column = &c->index->columns[last];
+    bool overlaps_itself = true;
+    ExprValue value;
+    memcpy(&value, period->bytes, sizeof value);
+    if (period->state != HEAP_NULL) {
+        TRY(call_operator(w, c->index->exclusion[last], &column->type, &value, &value, &overlaps_itself));
+    }
+    return overlaps_itself ? ST_OK
+                           : err_set(w->cx.err, ST_CHECK_VIOLATION,
+                                     "empty WITHOUT OVERLAPS value found in column \"%s\" in relation \"%s\"",
+                                     w->rel->columns[column->attnum - 1].name, w->rel->name);
+}
 
 /*
  * Computes the row's values of the constraint's columns. *out_applies is false if the row is not in the index or has a
@@ -37,6 +57,9 @@ static Status read_values(Check *c, const HeapValue *row, bool *out_applies)
     CatKeyKind kind = CAT_KEY_ABSENT;
     TRY(c->index->sections == NULL ? write_key(w, c->number, row, &c->key, &kind) : ST_OK);
     TRY(catalog_index_values(&w->cx, &w->keys, c->number, row, values, &kind));
+    if (c->index->is_temporal) {
+        TRY(refuse_empty_period(c, &values[c->index->n_keys - 1]));
+    }
     *out_applies = kind != CAT_KEY_ABSENT;
     for (unsigned k = 0; *out_applies && k < c->index->n_keys; k++) {
         *out_applies = values[k].state != HEAP_NULL;

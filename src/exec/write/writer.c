@@ -32,7 +32,7 @@ static void note_references(Writer *w, bool *linked)
         }
     }
     for (uint16_t x = 0; x < r->n_indexes && w->tells_old; x++) { /* only unique keys can be referenced */
-        if (r->indexes[x].unique) {
+        if (r->indexes[x].unique || r->indexes[x].is_temporal) {
             catalog_index_reads(r, &r->indexes[x], linked);
         }
     }
@@ -89,7 +89,7 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     note_references(w, linked);
     for (uint16_t x = 0; x < rel->n_indexes; x++) {
         index_holds_columns(rel, &rel->indexes[x], keyed);
-        if (rel->indexes[x].unique && rel->indexes[x].computed == NULL) {
+        if ((rel->indexes[x].unique && rel->indexes[x].computed == NULL) || rel->indexes[x].is_temporal) {
             catalog_index_reads(rel, &rel->indexes[x], unique);
         }
     }

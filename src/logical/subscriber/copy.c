@@ -68,10 +68,18 @@ static Status published_columns(Copier *c, const char *published, const char **o
 {
     Client *client = c->publisher.client;
     const char *list = "";
-    /* RustDB publishes no generated column, whichever version it reports. */
-    const char *generated = client->version < 18
-                                ? "AND a.attgenerated = ''"
-                                : "AND (a.attgenerated = '' OR to_regproc('pg_catalog.rustdb_format_version') IS NULL)";
+    /*
+     * Before version 18, attnames has generated columns that are not sent. RustDB sends those of a column list under
+     * every version.
+     */
+    const char *generated =
+        client->version < 15
+            ? "AND a.attgenerated = ''"
+            : sql_format(&c->arena,
+                         "AND (a.attgenerated = '' OR CASE WHEN to_regproc('pg_catalog.rustdb_format_version') IS NULL"
+                         " THEN %s ELSE EXISTS (SELECT FROM pg_publication p, pg_get_publication_tables(p.pubname) g"
+                         " WHERE p.pubname IN (%s) AND g.relid = a.attrelid AND a.attnum = ANY (g.attrs)) END)",
+                         client->version >= 18 ? "true" : "false", c->all->publications);
     ClientRows rows;
     TRY(client_query(
         client,

@@ -96,6 +96,9 @@ static void put_objects(StrBuf *out, AstNode *tree)
     case AST_ALTER_DATABASE_STMT: put_name(out, ((AstAlterDatabaseStmt *)tree)->name); break;
     case AST_ALTER_DATABASE_SET_STMT: put_name(out, ((AstAlterDatabaseSetStmt *)tree)->name); break;
     case AST_DROP_DATABASE_STMT: put_name(out, ((AstDropDatabaseStmt *)tree)->name); break;
+    case AST_CREATE_TABLESPACE_STMT: put_name(out, ((AstCreateTablespaceStmt *)tree)->name); break;
+    case AST_ALTER_TABLESPACE_STMT: put_name(out, ((AstAlterTablespaceStmt *)tree)->name); break;
+    case AST_DROP_TABLESPACE_STMT: put_name(out, ((AstDropTablespaceStmt *)tree)->name); break;
     case AST_ALTER_SYSTEM_STMT: put_name(out, ((AstAlterSystemStmt *)tree)->set->name); break;
     case AST_CREATE_RANGE_STMT: put_names(out, ((AstCreateRangeStmt *)tree)->name); break;
     case AST_CREATE_ENUM_STMT: put_names(out, ((AstCreateEnumStmt *)tree)->name); break;

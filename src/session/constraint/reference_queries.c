@@ -3,6 +3,7 @@
  */
 #include "session/constraint/reference_queries.h"
 #include "session/plan_cache/plan_tables.h"
+#include "types/range/range.h"
 
 /* The statements for one constraint; their texts have names in them, of these versions of the tables. */
 struct RefConstraint {
@@ -81,6 +82,8 @@ static void put_condition(RefQuery q, const CatRelation *child, const CatRelatio
         catalog_quote(str_from(column->name), sb);
         if (nulls >> i & 1) {
             strbuf_puts(sb, " IS NULL");
+        } else if (c->has_period && i + 1 == c->n_keys && q != REF_CHILD_OWN) {
+            strbuf_printf(sb, " && $%u", i + 1U);
         } else if (of_parent(q)) {
             strbuf_printf(sb, " = $%u%s", i + 1U, cast);
         } else {
@@ -108,6 +111,41 @@ static void put_settings(const CatRelation *child, const CatConstraint *c, RefQu
     }
 }
 
+static void put_period(const CatRelation *rel, const int16_t *keys, uint16_t n_keys, StrBuf *sb)
+{
+    strbuf_puts(sb, "x.");
+    catalog_quote(str_from(rel->columns[keys[n_keys - 1] - 1].name), sb);
+}
+
+static void put_table(const CatRelation *rel, const char *schema, StrBuf *sb)
+{
+    strbuf_puts(sb, rel->partitioning != NULL ? "" : "ONLY ");
+    catalog_quote(str_from(schema), sb);
+    strbuf_putc(sb, '.');
+    catalog_quote(str_from(rel->name), sb);
+    strbuf_puts(sb, " x");
+}
+
+/* Writes the query for the cover: the union of the referenced periods that have the key and overlap its period. */
+static void put_cover(const RefWork *w, RefQuery q, const char *schema, StrBuf *sb)
+{
+    strbuf_puts(sb, "SELECT pg_catalog.range_agg(period) FROM (SELECT ");
+    put_period(w->parent, w->c->ref_keys, w->c->n_keys, sb);
+    strbuf_puts(sb, " FROM ");
+    put_table(w->parent, schema, sb);
+    put_condition(q, w->child, w->parent, w->c, 0, sb);
+    strbuf_puts(sb, " FOR KEY SHARE OF x) locked (period)");
+    if (q == REF_PARENT_OF_CHILD) {
+        strbuf_printf(sb, " HAVING $%u <@ pg_catalog.range_agg(period)", (unsigned)w->c->n_keys);
+    }
+}
+
+/* Such a statement has the cover as a parameter behind the key. */
+static bool takes_cover(const CatConstraint *c, RefQuery q)
+{
+    return c->has_period && q == REF_CHILD;
+}
+
 /*
  * Writes the SQL text of statement `q`. The rows that it locks in either table stay as they are until this transaction
  * ends.
@@ -117,16 +155,21 @@ static Status put_query(const RefWork *w, RefQuery q, const char *schema, StrBuf
     const CatConstraint *c = w->c;
     bool reads = of_parent(q) || q == REF_CHILD || q == REF_CHILD_OWN;
     const CatRelation *rel = of_parent(q) ? w->parent : w->child;
+    if (c->has_period && of_parent(q)) {
+        put_cover(w, q, schema, sb);
+        return sb->failed ? ctx_nomem(&w->s->cx, sb->len) : ST_OK;
+    }
     strbuf_puts(sb, reads ? "SELECT 1 FROM " : q == REF_DELETE ? "DELETE FROM " : "UPDATE ");
-    strbuf_puts(sb, rel->partitioning != NULL ? "" : "ONLY ");
-    catalog_quote(str_from(schema), sb);
-    strbuf_putc(sb, '.');
-    catalog_quote(str_from(rel->name), sb);
-    strbuf_puts(sb, " x");
+    put_table(rel, schema, sb);
     if (!reads && q != REF_DELETE) {
         put_settings(w->child, c, q, w->e->now == NULL, sb);
     }
     put_condition(q, w->child, w->parent, c, references_null_columns(w->e), sb);
+    if (takes_cover(c, q)) {
+        strbuf_puts(sb, " AND (");
+        put_period(rel, c->keys, c->n_keys, sb);
+        strbuf_printf(sb, " * $%u <@ $%u) IS NOT TRUE", (unsigned)c->n_keys, c->n_keys + 1U);
+    }
     if (q == REF_CHILD_OWN && !c->validated) { /* older rows may have the key without a parent */
         strbuf_puts(sb, " AND x.xmin = pg_catalog.pg_current_xact_id()::pg_catalog.xid");
     }
@@ -148,7 +191,7 @@ static Status make_source(const RefWork *w, RefQuery q, const char *schema, Sour
     strbuf_done(&sql);
     TRY(st);
     bool of_child = q == REF_PARENT_OF_CHILD || q == REF_CHILD_OWN;
-    uint32_t n = c->n_keys * (q == REF_UPDATE ? 2U : 1U);
+    uint32_t n = c->n_keys * (q == REF_UPDATE ? 2U : 1U) + takes_cover(c, q);
     Oid *types = ARENA_ARRAY(&(*out)->arena, Oid, n);
     if (types == NULL) {
         source_release(s, *out);
@@ -158,6 +201,9 @@ static Status make_source(const RefWork *w, RefQuery q, const char *schema, Sour
     for (uint32_t i = 0; i < n; i++) {
         uint32_t k = i % c->n_keys;
         types[i] = of_child ? w->child->columns[c->keys[k] - 1].type : w->parent->columns[c->ref_keys[k] - 1].type;
+    }
+    if (takes_cover(c, q)) {
+        types[n - 1] = multirange_type_of(w->parent->columns[c->ref_keys[c->n_keys - 1] - 1].value_type.oid);
     }
     (*out)->statements[0].given = types;
     (*out)->statements[0].n_given = n;
@@ -244,11 +290,23 @@ static FrameSnapshot snapshot_of(RefQuery q)
     }
 }
 
+/* A ChunkSink that copies the one value of its statement into a StrBuf, which stays empty for NULL. */
+static Status keep_cover(void *cover, const PhysicalPlan *plan, const Chunk *chunk)
+{
+    (void)plan;
+    const uint32_t row = chunk->sel != NULL ? chunk->sel[0] : 0;
+    if ((chunk->sel != NULL ? chunk->sel_count : chunk->count) > 0 && !vec_is_null(&chunk->columns[0], row)) {
+        const Str bytes = strview_str(vec_at(&chunk->columns[0], row));
+        strbuf_append(cover, bytes.p, bytes.len);
+    }
+    return ST_OK;
+}
+
 /*
  * Executes the plan with the event's key as its parameters. Returns ST_RETRY if a partition has changed since the plan
- * was made.
+ * was made. For a key with a period, REF_PARENT_AGAIN fills `cover` and REF_CHILD reads it; it is NULL otherwise.
  */
-static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
+static Status run_plan(const RefWork *w, RefQuery q, Frame *frame, Plan *p, StrBuf *cover, bool *out_any)
 {
     Session *s = w->s;
     const RefEvent *e = w->e;
@@ -256,7 +314,12 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
     bool by_child = e->action == '\0';
     ExprParam params[64];
     FrameCounts counts;
-    for (uint32_t i = 0; i < l->n_params; i++) {
+    const ChunkSink sink = {keep_cover, cover};
+    if (takes_cover(w->c, q)) {
+        params[e->n] = (ExprParam){.is_null = cover->len == 0};
+        params[e->n].value.str = strview_make(cover->len > 0 ? cover->p : "", (uint32_t)cover->len);
+    }
+    for (uint32_t i = 0; i < l->n_params - takes_cover(w->c, q); i++) {
         uint32_t k = i % e->n;
         const CatColumn *column =
             by_child ? &w->child->columns[w->c->keys[k] - 1] : &w->parent->columns[w->c->ref_keys[k] - 1];
@@ -268,7 +331,7 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
     if (!is_current) {
         return ST_RETRY;
     }
-    TRY(frame_execute(frame, p, params, l->n_params, NULL, &counts));
+    TRY(frame_execute(frame, p, params, l->n_params, cover != NULL && of_parent(q) ? &sink : NULL, &counts));
     *out_any = counts.rows > 0;
     return ST_OK;
 }
@@ -277,7 +340,7 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
  * Plans and runs statement `q` once. Returns ST_RETRY if its text now names another table, because the table's lock
  * does not keep its schema from being renamed.
  */
-static Status plan_and_run(const RefWork *w, RefQuery q, Frame *frame, bool *out_any)
+static Status plan_and_run(const RefWork *w, RefQuery q, Frame *frame, StrBuf *cover, bool *out_any)
 {
     Session *s = w->s;
     const CatRelation *table = of_parent(q) ? w->parent : w->child;
@@ -291,14 +354,14 @@ static Status plan_and_run(const RefWork *w, RefQuery q, Frame *frame, bool *out
     (void)source_hold(source);
     Status st = frame_plan_unlocked(frame, &source->statements[0], &p);
     if (st == ST_OK) {
-        st = p->logical->relations[0]->oid == table->oid ? run_plan(w, frame, p, out_any) : ST_RETRY;
+        st = p->logical->relations[0]->oid == table->oid ? run_plan(w, q, frame, p, cover, out_any) : ST_RETRY;
         plan_drop(s, p);
     }
     source_release(s, source);
     return st;
 }
 
-Status references_query(const RefWork *w, RefQuery q, bool *out_any)
+static Status run_query(const RefWork *w, RefQuery q, StrBuf *cover, bool *out_any)
 {
     Session *s = w->s;
     Frame *frame = NULL;
@@ -312,7 +375,26 @@ Status references_query(const RefWork *w, RefQuery q, bool *out_any)
     TRY(frame_push(s, &options, &frame));
     Status st = ST_RETRY;
     while (st == ST_RETRY) { /* Each round has met the DDL of another transaction. */
-        st = plan_and_run(w, q, frame, out_any);
+        st = plan_and_run(w, q, frame, cover, out_any);
     }
     return frame_pop(frame, st);
+}
+
+/* These are two statements, so that each reads its table as the owner of that table. */
+static Status find_uncovered(const RefWork *w, StrBuf *cover, bool *out_any)
+{
+    TRY(run_query(w, REF_PARENT_AGAIN, cover, out_any));
+    return cover->failed ? ctx_nomem(&w->s->cx, cover->len) : run_query(w, REF_CHILD, cover, out_any);
+}
+
+Status references_query(const RefWork *w, RefQuery q, bool *out_any)
+{
+    StrBuf cover;
+    if (!takes_cover(w->c, q)) {
+        return run_query(w, q, NULL, out_any);
+    }
+    strbuf_init(&cover, &w->s->budget);
+    const Status st = find_uncovered(w, &cover, out_any);
+    strbuf_done(&cover);
+    return st;
 }

@@ -8,9 +8,9 @@
 #include "session/core.h"
 
 typedef enum RefQuery {
-    REF_PARENT_OF_CHILD, /* finds a referenced row with the referencing row's key */
+    REF_PARENT_OF_CHILD, /* finds a referenced row with the referencing row's key, or rows that cover its period */
     REF_PARENT_AGAIN,    /* finds a referenced row with the key that the changed one had */
-    REF_CHILD,           /* finds a row that references that key */
+    REF_CHILD,           /* finds a row that references that key, or a part of its period that is not covered now */
     REF_CHILD_OWN,       /* finds a referencing row that still has the event's key */
     REF_DELETE,
     REF_UPDATE,

@@ -349,6 +349,9 @@ static Status find_parent(Session *s, const CatRelation *child, const CatConstra
     StrBuf bytes;
     bool usable = false;
     *out_found = false;
+    if (c->has_period) { /* Several rows may cover it together. */
+        return ST_OK;
+    }
     TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
     strbuf_init(&bytes, &s->budget);
     Status st = ST_OK;
@@ -501,7 +504,7 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
                               (changes_children(action) && references_keep_order(s));
     /* An action fires the child's statement triggers even if it finds no row. */
     const bool observed = (child->fires.before_statement | child->fires.after_statement) != 0;
-    if (!more_to_come && !observed && child->partitioning == NULL && !must_record_children(s)) {
+    if (!more_to_come && !observed && !c->has_period && child->partitioning == NULL && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
     const RefEvent e = {.constraint = c->oid,
@@ -570,7 +573,7 @@ static Status expect_keys(Session *s, const CatRelation *child, const CatConstra
     while (n > 0 && !take_inline_key(child, c, rows[n - 1], key)) {
         n--;
     }
-    if (n == 0 || references_are_deferred(s, c)) {
+    if (n == 0 || c->has_period || references_are_deferred(s, c)) {
         return ST_OK;
     }
     TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
@@ -692,7 +695,7 @@ static Status settle_child(const RefWork *w)
 static Status refuse_if_referenced(const RefWork *w, bool may_be_back)
 {
     bool any = false;
-    if (may_be_back) { /* another row may have the key now */
+    if (may_be_back && !w->c->has_period) { /* Another row may have the key now. For a period, REF_CHILD asks that. */
         TRY(references_query(w, REF_PARENT_AGAIN, &any));
     }
     if (!any) {

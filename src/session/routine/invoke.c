@@ -4,6 +4,7 @@
  * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
  * call fails, and they do without its value.
  */
+#include "catalog/objects/record_domain.h"
 #include "expr/failure.h"
 #include "os/thread.h"
 #include "session/access/authors.h"
@@ -387,7 +388,9 @@ static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, c
         return ctx_nomem(&s->cx, sizeof *set);
     }
     *srf_own(state) = set;
-    set->results.used_fields = call_used_fields(srf_call_of(state));
+    bool has_domain = false; /* Its checks may read any field. */
+    TRY(catalog_has_domain(&s->cx, &s->view, type, &has_domain));
+    set->results.used_fields = has_domain ? NULL : call_used_fields(srf_call_of(state));
     for (uint32_t i = 0; i < u->row.nargs; i++) {
         args[i] = argument(values[i], (PhysType)u->args[i].type.phys);
     }

@@ -10,6 +10,7 @@
 
 #include "base/minmax.h"
 #include "catalog/objects/search.h"
+#include "catalog/objects/tablespace.h"
 #include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/access/setting_rights.h"
@@ -83,6 +84,16 @@ static Status qualify_search_config(Session *s, Str *io_value)
     }
     *io_value = qualified;
     return ST_OK;
+}
+
+static Status check_tablespace(Session *s, Str name)
+{
+    Oid oid = 0;
+    TRY(session_prepare(s));
+    TRY(catalog_tablespace_named(&s->cx, &s->view, name, &oid));
+    return oid != 0 ? ST_OK
+                    : err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
+                              "invalid value for parameter \"default_tablespace\": \"%.*s\"", (int)name.len, name.p);
 }
 
 static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[CANONICAL_BYTES])
@@ -186,6 +197,9 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     TRY(has_privilege(s, id, session_prepare, &privileged));
     TRY(id == SETTING_default_text_search_config ? qualify_search_config(s, &value) : ST_OK);
     TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : canonical_value(s, id, &value, buf));
+    if (id == SETTING_default_tablespace && value.len > 0) {
+        TRY(check_tablespace(s, value));
+    }
     if (id == SETTING_role && names_a_role(value)) {
         TRY(session_prepare(s));
         TRY(check_role(s, value, s->own->names.user_superuser));

@@ -78,7 +78,7 @@ static bool is_language(const char *name)
            (name[len] == '\0' || is_listed(uloc_getISOCountries(), name + len + 1));
 }
 
-typedef enum LibcLocale { LIBC_UNKNOWN, LIBC_C, LIBC_C_UTF8, LIBC_LANGUAGE } LibcLocale;
+typedef enum LibcLocale { LIBC_UNKNOWN, LIBC_C, LIBC_C_UTF8, LIBC_UNICODE_FAST, LIBC_LANGUAGE } LibcLocale;
 
 /*
  * Reads language[_TERRITORY][.codeset][@euro]. `out_icu` is zeroed, and gets ICU's name of a LIBC_LANGUAGE.
@@ -94,6 +94,10 @@ static LibcLocale read_any_libc_locale(Str name, char out_icu[NAME_BYTES], Encod
     }
     if (str_eq(name, STR_LIT("C")) || str_eq(name, STR_LIT("POSIX"))) {
         return LIBC_C;
+    }
+    if (str_eq(name, STR_LIT("PG_UNICODE_FAST"))) { /* the order of bytes, with the full case mappings of Unicode */
+        *out_codeset = ENC_UTF8;
+        return LIBC_UNICODE_FAST;
     }
     const char *dot = name.len > 0 ? memchr(name.p, '.', name.len) : NULL;
     const Str head = {name.p, dot != NULL ? (size_t)(dot - name.p) : name.len};
@@ -169,7 +173,9 @@ static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
     out->deterministic = true;
     out->has_order = order == LIBC_LANGUAGE;
     out->sorts_as_glibc = spec->sorts_as_glibc && glibc_order_of(out->order_locale) != NULL;
-    out->casing = ctype == LIBC_C || out->encoding == ENC_SQL_ASCII ? CASING_ASCII : CASING_SIMPLE;
+    out->casing = ctype == LIBC_C || out->encoding == ENC_SQL_ASCII ? CASING_ASCII
+                  : ctype == LIBC_UNICODE_FAST                      ? CASING_FULL
+                                                                    : CASING_SIMPLE;
     return ST_OK;
 }
 

@@ -160,8 +160,61 @@ static Status title_full(Ctx *cx, const Collator *c, Arena *heap, Str text, StrV
     return finish(cx, p, (size_t)count, out);
 }
 
+/* Returns the length of the first run of characters that are all in a word, or all outside of one. */
+static size_t length_of_run(const Collator *c, Str text, size_t *out_first_bytes)
+{
+    unsigned bytes = 0;
+    const bool in_word = is_in_word(c, (UChar32)utf8_decode(text.p, text.len, &bytes));
+    size_t len = *out_first_bytes = bytes;
+    while (len < text.len && is_in_word(c, (UChar32)utf8_decode(text.p + len, text.len - len, &bytes)) == in_word) {
+        len += bytes;
+    }
+    return len;
+}
+
+/* The whole run goes into lower case, because the form of a sigma depends on what stands before it. */
+static Status append_titled(Ctx *cx, const Collator *c, Arena *scratch, Str run, size_t first_bytes, StrBuf *out)
+{
+    const Str first = {run.p, first_bytes};
+    StrView titled, lower_first, lower;
+    TRY(first_bytes == 1 ? map_simple(cx, c, UPPER, scratch, first, &titled)
+                         : title_full(cx, c, scratch, first, &titled));
+    TRY(map_full(cx, c, LOWER, scratch, first, &lower_first));
+    TRY(map_full(cx, c, LOWER, scratch, run, &lower));
+    strbuf_append(out, strview_ptr(&titled), titled.len);
+    strbuf_append(out, strview_ptr(&lower) + lower_first.len, lower.len - lower_first.len);
+    return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
+}
+
+/* Under PG_UNICODE_FAST a word is a run of letters and digits, and not what ICU takes for one. */
+static Status title_by_runs(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out)
+{
+    Arena scratch;
+    StrBuf titled;
+    Status st = ST_OK;
+    arena_init(&scratch, cx->budget, 1024);
+    strbuf_init(&titled, cx->budget);
+    while (text.len > 0 && st == ST_OK) {
+        size_t first_bytes = 0;
+        const size_t len = length_of_run(c, text, &first_bytes);
+        arena_reset(&scratch);
+        st = append_titled(cx, c, &scratch, (Str){text.p, len}, first_bytes, &titled);
+        text = (Str){text.p + len, text.len - len};
+    }
+    if (st == ST_OK) {
+        const char *copy = titled.len > 0 ? arena_copy(heap, titled.p, titled.len) : "";
+        st = copy != NULL ? finish(cx, copy, titled.len, out) : ctx_nomem(cx, titled.len);
+    }
+    strbuf_done(&titled);
+    arena_done(&scratch);
+    return st;
+}
+
 static Status map_by_language(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
 {
+    if (to == TITLE && !collator_sorts_by_icu(c)) {
+        return title_by_runs(cx, c, heap, text, out);
+    }
     return to == TITLE ? title_full(cx, c, heap, text, out) : map_full(cx, c, to, heap, text, out);
 }
 

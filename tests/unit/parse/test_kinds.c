@@ -170,11 +170,9 @@ static void comments_do_not_part_words(void **state)
 static void syntax_of_18_is_named(void **state)
 {
     static const char *const cases[][2] = {
-        {"create table t (a int check (a > 0) not enforced)", "NOT ENFORCED"},
-        {"alter table t add foreign key (a) references u not enforced", "NOT ENFORCED"},
-        {"create table t (a int, primary key (a, b without overlaps))", "WITHOUT OVERLAPS"},
-        {"create table t (a int, foreign key (a, period b) references u)", "PERIOD"},
-        {"vacuum only t", "ONLY in VACUUM"},
+        {"alter table t add unique (a) not enforced", "NOT ENFORCED"},
+        {"create schema s create table t (a int, primary key (a, b without overlaps))", "WITHOUT OVERLAPS"},
+        {"create schema s create table t (a int, foreign key (a, period b) references u)", "PERIOD"},
     };
     Fixture *f = *state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {

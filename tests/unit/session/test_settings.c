@@ -271,7 +271,7 @@ static void the_file_is_refused_what_set_is(void **state)
 {
     static const char *const lines[] = {"array_nulls = off", "transform_null_equals = on",
                                         "password_encryption = md5",
-                                        "default_tablespace = fast"};
+                                        "default_table_access_method = columnar"};
     Fixture *f = *state;
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         const char *skipped = NULL;

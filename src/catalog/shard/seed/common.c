@@ -26,6 +26,7 @@ static SeedTreatment of_shared_table(CatTableNo table)
     case CAT_rdb_group:
     case CAT_rdb_membership:
     case CAT_rdb_password:
+    case CAT_rdb_tablespace:
     case CAT_rdb_role: return SEED_COPIED;
     default: return SEED_LEFT;
     }
@@ -52,6 +53,9 @@ SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
     }
     if (table == CAT_rdb_membership &&
         !feature_is_active(c, FEATURE_MEMBERSHIP_OPTIONS)) { /* The other group may run release 0.2. */
+        return SEED_LEFT;
+    }
+    if (table == CAT_rdb_tablespace && !feature_is_active(c, FEATURE_TABLESPACES)) {
         return SEED_LEFT;
     }
     if (table == CAT_rdb_default && !feature_is_active(c, FEATURE_STORED_DEFAULTS)) {
