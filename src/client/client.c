@@ -129,6 +129,10 @@ static void note_parameter(Client *c, Str body)
     const Str name = message_string(&body), value = message_string(&body);
     if (str_eq(name, STR_LIT("server_version"))) {
         c->version = (int)strtol(value.p, NULL, 10);
+    } else if (str_eq(name, STR_LIT("DateStyle"))) {
+        (void)snprintf(c->date_style, sizeof c->date_style, "%.*s", (int)value.len, value.p);
+    } else if (str_eq(name, STR_LIT("IntervalStyle"))) {
+        (void)snprintf(c->interval_style, sizeof c->interval_style, "%.*s", (int)value.len, value.p);
     } else if (str_eq(name, STR_LIT("in_hot_standby"))) {
         c->is_standby = str_eq(value, STR_LIT("on")) ? 't' : 'f';
     } else if (str_eq(name, STR_LIT("default_transaction_read_only"))) {

@@ -16,6 +16,7 @@ typedef struct Client {
     Stream stream;
     char state;  /* of the last ReadyForQuery: 'I', 'T', 'E' */
     int version; /* the major number of server_version */
+    char date_style[sizeof "Postgres, MDY"], interval_style[sizeof "postgres_verbose"]; /* as last reported */
     bool has_used_password; /* the server has asked for it */
 
     /* If the caller sets it, query.h converts statements to it, and the rows of client_query from it. */

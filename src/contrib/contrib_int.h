@@ -13,8 +13,12 @@ typedef Status NativeFunction(Session *s, Frame *f, RoutineCall *call);
 
 typedef struct Native {
     const char *symbol;
-    const char *args; /* t for text, i for integer */
-    bool is_trigger;  /* otherwise it returns a set of rows */
+    /*
+     * A letter for each argument: t text, i integer, b boolean, a text[], v int2vector. After ">" comes the letter of
+     * the result. Without that it returns a set of rows, or is a trigger.
+     */
+    const char *args;
+    bool is_trigger;
     NativeFunction *run;
 } Native;
 
@@ -22,6 +26,12 @@ typedef struct Native {
 static inline Str native_text(const RoutineCall *call, uint32_t i)
 {
     return strview_str(&call->args[i].value.str);
+}
+
+/* Sets the call's result to a copy of `text`, or of the bytes of an array. */
+static inline Status native_return_text(Session *s, RoutineCall *call, Str text)
+{
+    return routine_return_value(s, call, &(ExprParam){.value.str = strview_make(text.p, (uint32_t)text.len)});
 }
 
 /* ---- text_rows.c: tablefunc passes values as texts, so that a column may have any type. p NULL is NULL. ---- */

@@ -12,14 +12,28 @@ static const Contrib *const contribs[] = {
 #undef EXTENSION
 };
 
+static Oid type_of_letter(char letter)
+{
+    switch (letter) {
+    case 't': return OID_TEXT;
+    case 'i': return OID_INT4;
+    case 'b': return OID_BOOL;
+    case 'a': return OID_TEXT_ARRAY;
+    case 'v': return OID_INT2VECTOR;
+    default: return 0;
+    }
+}
+
 static bool fits(const Native *native, const Routine *r)
 {
     const char *letter = native->args;
     for (const RoutineParam *p = r->params; p < r->params + r->n_params; p++) {
-        if (routine_mode_is_input(p->mode) &&
-            (*letter == '\0' || p->type.oid != (*letter++ == 't' ? OID_TEXT : OID_INT4))) {
+        if (routine_mode_is_input(p->mode) && p->type.oid != type_of_letter(*letter++)) {
             return false;
         }
+    }
+    if (*letter == '>') {
+        return r->kind == 'f' && !r->returns_set && r->result.oid == type_of_letter(letter[1]);
     }
     return *letter == '\0' && r->kind == 'f' && r->is_trigger == native->is_trigger && !r->is_event_trigger &&
            r->returns_set != native->is_trigger && r->result.oid == OID_RECORD;
@@ -57,7 +71,7 @@ static Status call_native(Session *s, RoutineCall *call)
             return ST_OK;
         }
     }
-    if (!r->is_trigger && r->n_columns == 0) {
+    if (r->returns_set && r->n_columns == 0) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
                        "function returning record called in context that cannot accept type record");
     }

@@ -19,8 +19,7 @@ static bool is_among(const char *name, const char *const *names, size_t n)
     return false;
 }
 
-/* Returns the kind of object that takes this keyword of libpq, or 0 if the server chooses the value itself. */
-static Oid class_of_keyword(const char *name)
+Oid connection_keyword_class(const char *name)
 {
     static const char *const credentials[] = {"user", "password", "sslpassword"};
     static const char *const reserved[] = {"client_encoding", "fallback_application_name", "replication",
@@ -34,7 +33,7 @@ static Oid class_of_keyword(const char *name)
 static void put_valid_names(const Validator *validator, Oid class_id, StrBuf *out)
 {
     for (size_t i = 0; validator->takes_connection_options && i < ARRAY_LEN(CONNECTION_KEYWORDS); i++) {
-        if (class_id != 0 && class_of_keyword(CONNECTION_KEYWORDS[i]) == class_id) {
+        if (class_id != 0 && connection_keyword_class(CONNECTION_KEYWORDS[i]) == class_id) {
             strbuf_printf(out, "%s%s", out->len > 0 ? ", " : "", CONNECTION_KEYWORDS[i]);
         }
     }
@@ -69,7 +68,7 @@ static Status check_option(SysRow *r, const Validator *validator, Oid class_id, 
     }
     const bool is_keyword = validator->takes_connection_options &&
                             is_among(option->name, CONNECTION_KEYWORDS, ARRAY_LEN(CONNECTION_KEYWORDS));
-    return is_keyword && class_id != 0 && class_of_keyword(option->name) == class_id
+    return is_keyword && class_id != 0 && connection_keyword_class(option->name) == class_id
                ? ST_OK
                : refuse_unknown(r, validator, class_id, option->name);
 }

@@ -28,6 +28,9 @@ typedef struct Validator {
 /* Checks the arguments of a validator's call, and returns the options in cx->arena. */
 STATUS validator_check(SysRow *r, const Validator *validator, ForeignOptions *out_options);
 
+/* Returns the FOREIGN_CLASS_ that takes this keyword of libpq, or 0 if the engine chooses the value itself. */
+Oid connection_keyword_class(const char *name);
+
 /* Reads the value of an option as a boolean. Fails with 42601 if it is none. */
 STATUS option_read_bool(Error *err, const ForeignOption *option, bool *out_value);
 /* An OptionCheck that accepts a boolean. */

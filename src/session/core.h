@@ -205,6 +205,7 @@ typedef struct SessionPrivate {
     StatementLog log;             /* log/ */
     SessionStats stats;           /* stats/ */
     SessionNotify *notify;        /* notify/; NULL until it first listens or notifies */
+    struct Dblink *dblinks;       /* contrib/dblink/; its connections to other servers */
     struct Trial *trial;          /* monitor/advice/trial.h; NULL unless it plans with supposed indexes */
 
     Tally tally; /* s->cx.tally points here; other threads read it */

@@ -103,6 +103,9 @@ STATUS routine_return_value(Session *s, RoutineCall *call, const ExprParam *valu
  */
 STATUS routine_return_row(Session *s, RoutineCall *call, const ExprParam *values);
 
+/* Empties the result set of the call, which may then get other rows. */
+void routine_return_nothing(RoutineCall *call);
+
 /* boot lists the languages in SessionModules.languages. SQL is the session's own. */
 typedef struct Language {
     const char *name; /* pg_language.lanname */

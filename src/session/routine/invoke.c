@@ -76,6 +76,15 @@ Status routine_return_row(Session *s, RoutineCall *call, const ExprParam *values
     return routine_return_value(s, call, &row);
 }
 
+void routine_return_nothing(RoutineCall *call)
+{
+    RoutineResults *r = call->results;
+    ASSERT(call->routine->returns_set);
+    exec_kept_free(r->kept);
+    r->kept = NULL;
+    chunk_reset(&r->rows);
+}
+
 bool routine_caller_uses(const RoutineCall *call, uint32_t column, const ValueType *type)
 {
     const Routine *r = call->routine;
