@@ -751,6 +751,7 @@ static const ShellCommand COMMANDS[] = {
     {"dx", do_elsewhere, "[NAME]", "extensions; \\db tablespaces"},
     {"db", do_elsewhere, "", NULL},
     {"dP", do_elsewhere, "[NAME]", "partitioned relations; \\dPt tables, \\dPi indexes, \\dPn also nested ones"},
+    {"des", do_elsewhere, "[NAME]", "foreign servers; \\det foreign tables, \\deu user mappings, \\dew wrappers"},
     {"dRp", do_elsewhere, "[NAME]", "publications"},
     {"dRs", do_elsewhere, "[NAME]", "subscriptions"},
     {"dX", do_elsewhere, "[NAME]", "extended statistics"},

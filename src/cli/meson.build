@@ -44,6 +44,7 @@ cli_sources = files(
   'migrate/jobs.c',
   'migrate/large_objects.c',
   'migrate/load.c',
+  'migrate/mappings.c',
   'migrate/migrate.c',
   'migrate/publication.c',
   'migrate/replica_triggers.c',

@@ -281,12 +281,11 @@ def abort_leaves_the_source_as_it_was():
 
 
 def what_is_refused_is_listed_and_can_be_left_out():
-    x = Move("create table t (id int primary key); insert into t values (1); create foreign data wrapper w;"
-             "create server s foreign data wrapper w;"
-             " create user mapping for public server s options (password 'open-sesame');"
+    x = Move("create table t (id int primary key); insert into t values (1);"
+             "create conversion c for 'UTF8' to 'LATIN1' from utf8_to_iso8859_1;"
              "create table odd (g gtsvector); insert into odd values (null);"
              " alter table t owner to pg_monitor")
-    refused = {"FOREIGN DATA WRAPPER w", "SERVER s", "USER MAPPING public SERVER s", "TABLE public.odd"}
+    refused = {"CONVERSION public.c", "TABLE public.odd"}
     assert set(findings(x.run("check", ok=False))) == refused
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
         file.write("\n".join(dump(x.source, "--schema-only")).replace("pg_monitor", "unknown"))
@@ -294,10 +293,33 @@ def what_is_refused_is_listed_and_can_be_left_out():
         assert set(findings(migrate("check", "--dump", file.name, ok=False))) == refused
     assert set(findings(x.run("start", ok=False))) == refused and x.traces() == []
     assert refused <= set(findings(x.run("start", "--skip-refused"), "warning"))
-    assert cells(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
     for step in "status", "verify", "finish":
         assert refused <= set(findings(x.run(step), "warning")), step
     assert x.is_equal("table t")
+
+
+def foreign_tables_move_without_their_rows():
+    x = Move("""
+        create extension postgres_fdw; create extension dblink;
+        create server s foreign data wrapper postgres_fdw options (host '/nowhere', fetch_size '7');
+        create user mapping for public server s options (user 'u', password 'open-sesame');
+        create table t (id int not null, v text) partition by range (id); create index on t (v);
+        create table near partition of t for values from (0) to (10); insert into t values (1, 'x');
+        create foreign table far partition of t for values from (10) to (20) server s options (table_name 'r');
+        alter foreign table far alter v options (column_name 'w'); grant usage on foreign server s to public""")
+    mappings = "select srvname, usename, umoptions from pg_user_mappings order by 1, 2"
+    assert not findings(x.run("check"))
+    x.run("start")
+    assert x.is_equal(mappings) and x.is_equal("table near")
+    assert cells(x.here(), "select from rustdb_migrate.entries where sql ~ 'sesame'") == []
+    x.there.query("alter user mapping for public server s options (drop user, set password 'it''s new')")
+    x.run("finish", "--way-back")
+    assert x.is_equal(mappings) and x.is_equal("select ftoptions from pg_foreign_table")
+    x.here().query("create user mapping for postgres server s options (password 'later');"
+                   "create foreign table other (a int) server s")
+    x.run("start")
+    x.run("back")
+    assert x.is_equal(mappings) and x.is_equal("select count(*) from pg_foreign_table")
 
 
 def check_analyzes_the_applications_statements():
@@ -481,6 +503,7 @@ with ours:
             changed_definitions_are_named, abort_leaves_the_source_as_it_was,
             generated_columns_in_an_identity_break_no_writes, a_finish_that_is_run_again_sees_what_has_changed,
             the_servers_defaults_for_clients_are_copied, what_is_refused_is_listed_and_can_be_left_out,
+            foreign_tables_move_without_their_rows,
             check_analyzes_the_applications_statements, offline_changes_nothing_in_the_source,
             an_owner_with_replication_suffices, finish_notices_every_late_write,
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,

@@ -13,6 +13,7 @@
 #define PRIVILEGES(acl) COLUMN("Access privileges", LINES(acl))
 #define COMMENT(catalog) COLUMN("Description", "@obj_description(x.oid, '" catalog "')")
 #define SHARED_COMMENT(catalog) COLUMN("Description", "@shobj_description(x.oid, '" catalog "')")
+#define WRAPPER_OPTIONS(array) COLUMN("FDW options", OR_EMPTY(FDW_OPTIONS(array)))
 #define PROVIDER(code) WORD(code, "cdi", "libc,default,icu")
 /* The column has another name when postgres_version is 17. */
 #define ICU_LOCALE(prefix) \
@@ -304,6 +305,28 @@ const Listing LISTINGS[] = {
      .columns = "DISTINCT " NAMED("name") COLUMN("Object", "kind") COLUMN("Description", "remark")},
 
     /* ---- logical replication ---- */
+
+    {.name = "dew", .title = "List of foreign-data wrappers", BY_NAME("pg_foreign_data_wrapper", "fdwname"),
+     .columns = FIRST_COLUMN("Name", "fdwname") OWNER("fdwowner") COLUMN("Handler", "fdwhandler::@regproc")
+                COLUMN("Validator", "fdwvalidator::@regproc")
+                VERBOSE(PRIVILEGES("fdwacl") WRAPPER_OPTIONS("fdwoptions") COMMENT("pg_foreign_data_wrapper"))},
+
+    {.name = "des", .title = "List of foreign servers", BY_NAME("pg_foreign_server", "srvname"),
+     .columns = FIRST_COLUMN("Name", "srvname") OWNER("srvowner")
+                COLUMN("Foreign-data wrapper", LOOKUP("pg_foreign_data_wrapper", "fdwname", "srvfdw"))
+                VERBOSE(PRIVILEGES("srvacl") COLUMN("Type", "srvtype") COLUMN("Version", "srvversion")
+                        WRAPPER_OPTIONS("srvoptions") COMMENT("pg_foreign_server"))},
+
+    {.name = "deu", .title = "List of user mappings", .from = "@pg_user_mappings x", .pattern.name = "srvname",
+     .pattern.other_name = "usename", .order = "1, 2",
+     .columns = FIRST_COLUMN("Server", "srvname") COLUMN("User name", "usename") VERBOSE(WRAPPER_OPTIONS("umoptions"))},
+
+    {.name = "det", .title = "List of foreign tables", .order = "1, 2",
+     .from = "@pg_class x JOIN @pg_namespace home ON home.oid = relnamespace JOIN @pg_foreign_table ON ftrelid = x.oid",
+     .pattern = {.schema = "nspname", .name = "relname", .visible = "@pg_table_is_visible(x.oid)"},
+     .columns = FIRST_COLUMN("Schema", "nspname") COLUMN("Table", "relname")
+                COLUMN("Server", LOOKUP("pg_foreign_server", "srvname", "ftserver"))
+                VERBOSE(WRAPPER_OPTIONS("ftoptions") COMMENT("pg_class"))},
 
     {.name = "dRp", .only_with = "+", BY_NAME("pg_publication", "pubname"), .absent = NONE_NAMED("publication"),
      .columns = "oid, 'Publication ' || pubname, ''", .details = &PUBLICATION_DETAILS},

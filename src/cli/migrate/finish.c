@@ -28,6 +28,7 @@ static Status copy_while_quiet(Migration *m, Writes *io_writes)
     TRY(copy_rest(m, TABLE_COPIED_LAST | TABLE_JOBS));
     TRY(large_objects_compare(m, true));
     TRY(globals_copy_passwords(m));
+    TRY(mappings_copy_options(m));
     TRY(refresh_views(m));
     TRY(sequences_copy(m));
     TRY(m->given->no_verify == NULL ? verify_data(m, true) : ST_OK);

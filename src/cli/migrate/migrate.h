@@ -374,6 +374,8 @@ STATUS globals_list_settings(Migration *m, Endpoint *c, Script *io_script);
  * be read.
  */
 STATUS globals_copy_passwords(Migration *m);
+/* Gives the receiver's user mappings the options of the sender's, which entries leave out (mappings.c). */
+STATUS mappings_copy_options(Migration *m);
 /* Hands the passwords to later runs of pg_dump. No other thread may exist yet. */
 STATUS pg_dump_prepare(Migration *m);
 

@@ -158,6 +158,7 @@ static Status extend(Migration *m, unsigned states, bool is_start)
     TRY(st);
     TRY(run_phase(m, PHASE_BEFORE_ROWS));
     TRY(globals_copy_passwords(m));
+    TRY(mappings_copy_options(m));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
     TRY(m->is_offline ? ST_OK : subscribe(m, &tables, is_start));
     TRY(copy_due(m, &tables, states));

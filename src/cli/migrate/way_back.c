@@ -356,6 +356,7 @@ static Status extend(Migration *m, Script *io_script)
     TRY(definitions_missing(m, true, io_script));
     TRY(io_script->n + m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
     TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
+    TRY(mappings_copy_options(m));
     TRY(create_missing(m, io_script, PHASE_AFTER_ROWS));
     for (unsigned i = 0; i < m->given->copy_again.n; i++) {
         ClientRows names;

@@ -119,6 +119,12 @@ create materialized view scores as select boss, sum(score) from customer group b
 create unique index on scores (boss);
 create sequence ticket as smallint increment -5 cycle cache 3;
 
+create foreign data wrapper plain options (level '1');
+create server far type 'some' version '2' foreign data wrapper plain options (host 'h', "odd name" 'it''s');
+create user mapping for public server far options (user 'ann');
+create foreign table remote (id int options (column_name 'k') not null check (id > 0)) server far options (name 'r');
+comment on server far is 'a server';
+grant usage on foreign server far to reader;
 create publication everything for all tables with (publish = 'insert');
 create publication some_rows for table booking (id, room) where (id > 5), event with (publish_via_partition_root);
 create publication one_schema for tables in schema extras, "Odd.Schema";

@@ -18,7 +18,7 @@ CORPUS = pathlib.Path(os.environ.get("RDB_SCHEMAS", ROOT.parent / "shared/corpus
 # With + these two show the size of whole databases, which may change between two calls.
 SIZED = ["l", "db"]
 LISTINGS = """d dt di dv dm ds dE dti dvms dP dPt dPi dPn dPti dPtn dPin dX df dfa dfn dfp dft dfw dfnt dfap da do dL dy
-              dT dD dC dO dc du dg dp ddp drds dn dA dx dd dRp dRs dFd dFt""".split()
+              dT dD dC dO dc du dg dp ddp drds dn dA dx dd dRp dRs dFd dFt des det deu dew""".split()
 PATTERNS = r'''
 d CUSTOMER | d "CUSTOMER" | d pet; | dt; | d ?et | dt (pet|dog) | dt [a-c]* | dt *.event* | dt postgres.public.pet
 dt other.public.pet | dt a.b.c.d | dn other.public | dn a.b.c | du a.b | dt "Odd.Schema".*
