@@ -149,6 +149,9 @@ TRIALS = {
     "MORE_EXTENSIONS": Trial(
         "CREATE TABLE {0}.warm AS SELECT 1 AS id", "SELECT count(*) = 1 FROM {0}.warm",
         "CREATE EXTENSION IF NOT EXISTS pg_prewarm; SELECT pg_prewarm('{0}.warm')", "55000"),
+    "FOREIGN_DATA": Trial(
+        "CREATE VIEW {0}.wrappers AS SELECT * FROM pg_foreign_data_wrapper", "SELECT count(*) >= 0 FROM {0}.wrappers",
+        "CREATE FOREIGN DATA WRAPPER {0}_wrapper", "55000"),
     "ZONES": Trial(
         "CREATE VIEW {0}.nodes AS SELECT * FROM rustdb_nodes", "SELECT count(*) >= 3 FROM {0}.nodes",
         "SELECT zone FROM rustdb_zones", "42P01"),

@@ -24,6 +24,8 @@ wire_scripts = [
   'test_read_text',
   'test_damage',
   'test_data_sets',
+  'test_dblink',
+  'test_foreign_data',
   'test_definitions_in_use',
   'test_definitions_of_18',
   'test_descriptors',

@@ -167,7 +167,6 @@ static Status read_column_options(Ctx *cx, CatView *view, Arena *arena, const Ca
     if (options == NULL) {
         return ctx_nomem(cx, rel->n_columns * sizeof *options);
     }
-    memset(options, 0, rel->n_columns * sizeof *options);
     TRY(cat_find(cx, view, pg_attribute_relid_attnum_index, &key, 1, &columns));
     for (const CatRow *row = columns.rows; row < columns.rows + columns.n; row++) {
         const int16_t attnum = (int16_t)row->values[pg_attribute_attnum].u16;

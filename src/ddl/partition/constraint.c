@@ -169,7 +169,11 @@ STATUS ddl_prepare_constraint(Ddl *d, const CatRelation *rel, const AstConstrain
                         "cannot %s foreign key on partitioned table \"%s\" referencing relation \"%s\"",
                         d->only ? "use ONLY for" : "add NOT VALID", rel->name, c->fk_relation->name.p);
     }
-    return ddl_subtree(d, rel, LOCK_SHARE_ROW_EXCLUSIVE, &partitions); /* before their rows are checked */
+    TRY(ddl_subtree(d, rel, LOCK_SHARE_ROW_EXCLUSIVE, &partitions)); /* before their rows are checked */
+    for (uint32_t i = 0; i < partitions.n; i++) {
+        TRY(ddl_may_have_foreign_key(d, partitions.v[i]));
+    }
+    return ST_OK;
 }
 
 static Status pass_on_check(Ddl *d, const CatRelation *rel, const CatConstraint *check, bool rows)

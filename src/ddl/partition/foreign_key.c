@@ -172,6 +172,13 @@ static Status adopt(Ddl *d, const CatRelation *partition, const CatConstraint *o
     return catalog_set_constraint_parent(d->cx, d->v, partition->oid, own, whole);
 }
 
+STATUS ddl_may_have_foreign_key(Ddl *d, const CatRelation *partition)
+{
+    return cat_is_foreign(partition)
+               ? ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "foreign key constraints are not supported on foreign tables")
+               : ST_OK;
+}
+
 static Status copy_to_partitions(Ddl *d, const CatRelation *table, const CatConstraint *c);
 
 /* *out_made: the OID of the copy, or 0 if the partition had such a key already. */
@@ -182,9 +189,7 @@ static Status copy_to_partition(Ddl *d, const CatRelation *parent, const CatCons
     CatConstraint copy = *c;
     *out_made = 0;
     TRY(ddl_again(d, oid, &partition));
-    if (cat_is_foreign(partition)) {
-        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "foreign key constraints are not supported on foreign tables");
-    }
+    TRY(ddl_may_have_foreign_key(d, partition));
     map_columns(parent, c->keys, c->n_keys, partition, keys);
     map_columns(parent, c->reset_keys, c->n_reset_keys, partition, reset_keys);
     copy.keys = keys;

@@ -173,6 +173,8 @@ STATUS ddl_attach_index(Ddl *d, const CatRelation *parent_index, const AstRangeV
  * It is in ddl.c.
  */
 STATUS ddl_open_referencing(Ddl *d, const CatReference *reference, LockMode mode, const CatRelation **out);
+/* Fails with 42809 if the partition is a foreign table. */
+STATUS ddl_may_have_foreign_key(Ddl *d, const CatRelation *partition);
 /* Extends a new foreign key to the partitions of both of its tables. */
 STATUS ddl_pass_on_foreign_key(Ddl *d, const CatRelation *table, const CatConstraint *c);
 /* Extends the foreign keys from and to `parent` to a new partition. */

@@ -925,9 +925,16 @@ static Status check_populated(Session *s, const CatRelation *rel)
     return st;
 }
 
-/* pg_dump sets restrict_nonsystem_relation_kind, so that a view put in a table's place cannot run as the dumping role. */
+/*
+ * pg_dump sets restrict_nonsystem_relation_kind, so that a view or a foreign table that is put in a table's place cannot
+ * run as the dumping role.
+ */
 static Status check_restricted(Session *s, const CatRelation *rel)
 {
+    if (rel->kind == 'f' &&
+        setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("foreign-table"))) {
+        return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "access to non-system foreign table is restricted");
+    }
     if (rel->kind != 'v' || rel->oid < OID_FIRST_NORMAL ||
         !setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("view"))) {
         return ST_OK;

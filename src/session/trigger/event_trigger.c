@@ -43,6 +43,7 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_attrdef: return (CatAddress){relation, cat_get_oid(&row[pg_attrdef_adrelid]), 0};
     case CAT_pg_index: return (CatAddress){relation, cat_get_oid(&row[pg_index_indrelid]), 0};
     case CAT_pg_sequence: return (CatAddress){relation, cat_get_oid(&row[pg_sequence_seqrelid]), 0};
+    case CAT_pg_foreign_table: return (CatAddress){relation, cat_get_oid(&row[pg_foreign_table_ftrelid]), 0};
     case CAT_pg_rewrite: return (CatAddress){relation, cat_get_oid(&row[pg_rewrite_ev_class]), 0};
     case CAT_pg_enum: return (CatAddress){type, cat_get_oid(&row[pg_enum_enumtypid]), 0};
     case CAT_pg_constraint:
@@ -71,6 +72,9 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_publication_rel:
     case CAT_pg_publication_namespace:
     case CAT_pg_subscription:
+    case CAT_pg_foreign_data_wrapper:
+    case CAT_pg_foreign_server:
+    case CAT_pg_user_mapping:
     case CAT_pg_trigger:
     case CAT_pg_policy: return (CatAddress){cat_table_defs[table].oid, cat_get_oid(&row[0]), 0};
     default: return (CatAddress){0};
@@ -138,14 +142,15 @@ static Oid class_of_tag(const char *tag)
     static const struct {
         const char *start; /* of the words behind the verb */
         CatTableNo table;
-    } classes[] = {{"TABLE", CAT_pg_class},      {"INTO", CAT_pg_class},
-                   {"VIEW", CAT_pg_class},       {"MATERIALIZED", CAT_pg_class},
-                   {"INDEX", CAT_pg_class},      {"SEQUENCE", CAT_pg_class},
-                   {"TYPE", CAT_pg_type},        {"DOMAIN", CAT_pg_type},
-                   {"FUNCTION", CAT_pg_proc},    {"PROCEDURE", CAT_pg_proc},
-                   {"AGGREGATE", CAT_pg_proc},   {"TRIGGER", CAT_pg_trigger},
-                   {"POLICY", CAT_pg_policy},    {"EXTENSION", CAT_pg_extension},
-                   {"SCHEMA", CAT_pg_namespace}, {"OPERATOR CLASS", CAT_pg_opclass}};
+    } classes[] = {{"TABLE", CAT_pg_class},        {"INTO", CAT_pg_class},
+                   {"VIEW", CAT_pg_class},         {"MATERIALIZED", CAT_pg_class},
+                   {"INDEX", CAT_pg_class},        {"SEQUENCE", CAT_pg_class},
+                   {"TYPE", CAT_pg_type},          {"DOMAIN", CAT_pg_type},
+                   {"FUNCTION", CAT_pg_proc},      {"PROCEDURE", CAT_pg_proc},
+                   {"AGGREGATE", CAT_pg_proc},     {"TRIGGER", CAT_pg_trigger},
+                   {"POLICY", CAT_pg_policy},      {"EXTENSION", CAT_pg_extension},
+                   {"SCHEMA", CAT_pg_namespace},   {"OPERATOR CLASS", CAT_pg_opclass},
+                   {"FOREIGN TABLE", CAT_pg_class}};
     const char *words = strchr(tag, ' ');
     for (size_t i = 0; words != NULL && i < ARRAY_LEN(classes); i++) {
         if (starts_with(words + 1, classes[i].start)) {

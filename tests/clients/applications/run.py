@@ -29,13 +29,11 @@ DJANGO_DIFFERENCES = {
     "test_order_by_slice",  # expects rows with equal sort keys in the order that PostgreSQL's quicksort leaves
 }
 RAILS_DIFFERENCES = {  # classes or single tests
-    "ForeignTableTest",  # there are no foreign data wrappers
     "test_pk_and_sequence_for_with_collision_pg_class_oid",  # inserts a row into pg_depend that stands for no DDL
 }
 # Patterns for the results of PostgreSQL that RustDB does not give (suites.py).
 SUITE_DIFFERENCES = {
     "pgtap": [
-        "foreign_table|fdw_privs_are|server_privs_are",  # there are no foreign data wrappers
         "^extension:",  # the script needs the extension isn
         "altered_enum",  # reorders labels by UPDATE pg_enum
         "opclasses_are",  # needs a DEFAULT operator class of its own
