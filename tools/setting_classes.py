@@ -68,13 +68,11 @@ HARMLESS = {
         dynamic_library_path extension_destdir gin_fuzzy_search_limit gin_pending_list_limit ident_file
         krb_caseins_users krb_server_keyfile ssl_passphrase_command
         ssl_passphrase_command_supports_reload track_commit_timestamp"""),
-    "The server log": ("`log_file` and `log_format` say where it goes and how it looks. Messages are in English.", """
+    "The server log": ("Messages are in English, name hosts by their addresses, and do not go to syslog.", """
         auto_explain.log_triggers
         debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten escape_string_warning event_source
-        lc_messages log_autovacuum_min_duration log_destination log_directory log_executor_stats
-        log_filename log_hostname log_line_prefix log_parser_stats log_planner_stats log_rotation_age log_rotation_size
-        log_startup_progress_interval log_statement_stats log_timezone
-        log_truncate_on_rotation logging_collector syslog_facility syslog_ident
+        lc_messages log_autovacuum_min_duration log_executor_stats log_hostname log_parser_stats log_planner_stats
+        log_startup_progress_interval log_statement_stats syslog_facility syslog_ident
         syslog_sequence_numbers syslog_split_messages"""),
     "Statistics": ("What is counted is always counted, and shown as it is at that moment.", """
         stats_fetch_consistency track_activities track_activity_query_size track_counts

@@ -7,6 +7,7 @@ base_sources = files(
   'library_memory.c',
   'map.c',
   'mem.c',
+  'observe/log_buffer.c',
   'rng.c',
   'shared_block.c',
   'sort.c',

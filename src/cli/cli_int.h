@@ -49,6 +49,7 @@ typedef struct ProgramLog {
     Log log;
     FILE *_Atomic file;
     const char *path; /* NULL = standard error */
+    struct LogOutput *output; /* NULL until it is configured */
 } ProgramLog;
 
 void program_log_init(ProgramLog *l, LogLevel level); /* standard error, text */
@@ -59,6 +60,7 @@ STATUS program_settings(const char *dir, const char *const *given, uint32_t n_gi
                         ServerSettings **out_settings);
 void program_log_set_level(ProgramLog *l, int64_t word);          /* a value of log_min_messages */
 void program_log_reopen(ProgramLog *l, ServerSettings *settings); /* after the file was moved away */
+void program_log_rotate(ProgramLog *l, ServerSettings *settings); /* the same, and the collector begins new files */
 void program_log_done(ProgramLog *l);
 
 #endif

@@ -2,7 +2,6 @@
  * cli/log.c: where the program's log lines go, and the settings that are read before there is an engine.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,6 +9,8 @@
 
 #include "base/text/text_file.h"
 #include "cli/cli_int.h"
+#include "cli/log/collector.h"
+#include "cli/log/output.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"
 #include "storage/pool/damage.h"
@@ -48,13 +49,7 @@ void program_log_init(ProgramLog *l, LogLevel level)
 /* A new file gets log_file_mode whatever the umask, but is always writable by its owner. An existing one keeps its mode. */
 static int open_for_appending(const char *path, ServerSettings *s)
 {
-    const int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC;
-    const mode_t mode = ((mode_t)server_setting(s, SETTING_log_file_mode).i | S_IWUSR) & DEFFILEMODE;
-    int fd = open(path, flags | O_EXCL, mode);
-    if (fd >= 0) {
-        (void)fchmod(fd, mode); /* If it fails, the file is only more private. */
-    }
-    return fd >= 0 ? fd : open(path, flags, mode);
+    return log_file_open(path, ((mode_t)server_setting(s, SETTING_log_file_mode).i | S_IWUSR) & DEFFILEMODE);
 }
 
 static Status open_file(const char *path, ServerSettings *s, Error *err, FILE **out)
@@ -94,6 +89,8 @@ void program_log_reopen(ProgramLog *l, ServerSettings *s)
 
 void program_log_done(ProgramLog *l)
 {
+    log_output_free(l->output);
+    l->output = NULL;
     FILE *f = atomic_exchange(&l->file, stderr);
     if (f != stderr) {
         fclose(f);
@@ -128,10 +125,17 @@ Status program_log_configure(ProgramLog *l, ServerSettings *s, Error *err)
         }
         l->path = copy;
     }
-    l->log.format = server_setting(s, SETTING_log_format).i == 1 ? LOG_JSON : LOG_TEXT;
     atomic_store(&l->log.min_level, setting_log_level(server_setting(s, SETTING_log_min_messages).i));
     atomic_store(&l->file, f);
-    return ST_OK;
+    l->output = log_output_new(&l->log, s);
+    return l->output != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+}
+
+void program_log_rotate(ProgramLog *l, ServerSettings *s)
+{
+    const LogControl *control = log_control(&l->log);
+    program_log_reopen(l, s);
+    (void)control->rotate(control->arg);
 }
 
 void program_log_set_level(ProgramLog *l, int64_t word)

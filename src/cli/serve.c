@@ -74,7 +74,7 @@ const Command serve_command = {
             "SIGTERM stops it within shutdown_timeout (30 s), a second one within a second.\n"
             "SIGHUP reads rustdb.conf and the host rules again and reopens the log file; SIGUSR1 only reopens it.\n"
             "Settings have PostgreSQL's names and units, and some of our own: buffer_pool_size, memory_limit,\n"
-            "run_tokens, shutdown_timeout, log_file, log_format (text, json). `SHOW ALL` lists them.",
+            "run_tokens, shutdown_timeout, log_file, log_format (text, json, postgresql). `SHOW ALL` lists them.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
@@ -216,7 +216,7 @@ static void attend(Engine *engine, Server *server, ProgramLog *log)
             program_log_set_level(log, engine_setting(engine, "log_min_messages"));
             program_log_reopen(log, engine_settings(engine));
             break;
-        case OS_SIGNAL_ROTATE: program_log_reopen(log, engine_settings(engine)); break;
+        case OS_SIGNAL_ROTATE: program_log_rotate(log, engine_settings(engine)); break;
         case OS_SIGNAL_OWN:
         case OS_SIGNAL_NONE: break;
         }

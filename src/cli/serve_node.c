@@ -231,9 +231,10 @@ static void attend(Serving *s)
         if (signal == OS_SIGNAL_RELOAD) {
             log_line(&s->log->log, LOG_INFO, "reading the configuration again");
             cluster_node_reload(s->node);
-        }
-        if (signal == OS_SIGNAL_RELOAD || signal == OS_SIGNAL_ROTATE) {
             program_log_reopen(s->log, cluster_node_settings(s->node));
+        }
+        if (signal == OS_SIGNAL_ROTATE) {
+            program_log_rotate(s->log, cluster_node_settings(s->node));
         }
     }
 }

@@ -10,6 +10,7 @@
 typedef struct LockWaitSettings {
     int64_t deadlock_timeout_us;
     bool log_waits;
+    Log *log; /* the waiting session's view of the server log; NULL = the manager's */
 } LockWaitSettings;
 
 typedef struct LockHost {

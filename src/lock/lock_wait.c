@@ -11,7 +11,9 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdio.h>
 
+#include "base/observe/log_record.h"
 #include "lock/lock_int.h"
 
 /* The pause after a search that could not decide doubles from the first of these up to the second. */
@@ -36,9 +38,12 @@ static void log_wait(const LockOwner *owner, const Sleep *s, const char *what, c
     char text[LOCK_TAG_TEXT_BYTES];
     const LockWaiter *w = &owner->wait;
     int64_t us = os_monotonic_us() - s->start_us;
-    log_line(owner->mgr->log, LOG_ASKED, "process %" PRId32 " %s %s on %s%s after %" PRId64 ".%03d ms%s", owner->pid,
-             what, lock_mode_name(w->mode), lock_tag_text(&w->tag, text, sizeof text), how, us / 1000,
-             (int)(us % 1000), detail);
+    char message[LOCK_TAG_TEXT_BYTES + 192];
+    (void)snprintf(message, sizeof message, "process %" PRId32 " %s %s on %s%s after %" PRId64 ".%03d ms", owner->pid,
+                   what, lock_mode_name(w->mode), lock_tag_text(&w->tag, text, sizeof text), how, us / 1000,
+                   (int)(us % 1000));
+    log_write(s->settings.log != NULL ? s->settings.log : owner->mgr->log,
+               &(LogRecord){.level = LOG_ASKED, .message = message, .detail = detail, .wants_statement = true});
 }
 
 static void put_pids(const LockPids *pids, StrBuf *out)
@@ -55,13 +60,13 @@ static void log_still_waiting(const Ctx *cx, const LockOwner *owner, const Sleep
     StrBuf detail;
     strbuf_init(&detail, cx->budget);
     if (lock_who_blocks(owner->mgr, owner->pid, &holders, &queue) && VEC_PUSH(&queue, owner->pid)) {
-        strbuf_printf(&detail, " DETAIL: Process%s holding the lock: ", holders.n == 1 ? "" : "es");
+        strbuf_printf(&detail, "Process%s holding the lock: ", holders.n == 1 ? "" : "es");
         put_pids(&holders, &detail);
         strbuf_puts(&detail, ". Wait queue: ");
         put_pids(&queue, &detail);
         strbuf_putc(&detail, '.');
     }
-    log_wait(owner, s, "still waiting for", "", detail.failed ? "" : detail.p);
+    log_wait(owner, s, "still waiting for", "", detail.failed || detail.len == 0 ? NULL : detail.p);
     strbuf_done(&detail);
     VEC_DONE(&holders);
     VEC_DONE(&queue);
@@ -79,10 +84,10 @@ static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
     case FOUND_REORDERED:
         s->search_at_us = s->start_us;
         if (s->settings.log_waits) {
-            log_wait(owner, s, "avoided deadlock for", " by rearranging queue order", "");
+            log_wait(owner, s, "avoided deadlock for", " by rearranging queue order", NULL);
         }
         return ST_OK;
-    case FOUND_VICTIM: log_wait(owner, s, "detected deadlock while waiting for", "", ""); return ST_DEADLOCK_DETECTED;
+    case FOUND_VICTIM: log_wait(owner, s, "detected deadlock while waiting for", "", NULL); return ST_DEADLOCK_DETECTED;
     }
     bool over = (atomic_load_explicit(&owner->park, memory_order_relaxed) & PARK_OVER) != 0; /* relaxed: a log line */
     if (!over && !s->reported && s->settings.log_waits) {
@@ -193,7 +198,7 @@ STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
     s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);
     Status st = sleep_until_over(cx, owner, &s);
     if (st == ST_OK && s.reported) {
-        log_wait(owner, &s, "acquired", "", "");
+        log_wait(owner, &s, "acquired", "", NULL);
     }
     ctx_wait_end(cx);
     lock_unnote_wait(owner);

@@ -389,6 +389,25 @@ static Status reset_statistics(FnCtx *fx, const Vector *const *args, const uint1
     return each_row(reset_one, fx, args, sel, n, out);
 }
 
+/* A slot is a row of a catalog, and its changes wait in the event store, so it has no files to list. */
+static Status list_slot_files(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Session *s = NULL;
+    const Str name = strview_str(values[0]);
+    SlotInfo *slots = NULL;
+    uint32_t n = 0;
+    (void)state;
+    TRY(logical_caller(fx, &s));
+    TRY(catalog_may_call_restricted(fx->cx, &s->view, fx->call->fn, s->sys.role, 0));
+    TRY(slots_list(fx->cx, s->engine, &slots, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        if (str_eq(name, str_from(slots[i].name))) {
+            return ST_OK;
+        }
+    }
+    return err_set(fx->cx->err, ST_UNDEFINED_OBJECT, "replication slot \"%.*s\" does not exist", (int)name.len, name.p);
+}
+
 Status logical_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {
@@ -407,6 +426,7 @@ Status logical_register(Registry *registry, Error *err)
         {.fn = 3786, .rows = create_slot},  /* pg_create_logical_replication_slot */
         {.fn = 3878, .rows = advance_slot}, /* pg_replication_slot_advance */
         {.fn = 6169, .rows = logical_slot_statistics, .flags = FN_READS_SESSION}, /* pg_stat_get_replication_slot */
+        {.fn = 6272, .rows = list_slot_files, .flags = FN_READS_SESSION, .since_format = 7}, /* pg_ls_replslotdir */
     };
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);

@@ -3,7 +3,9 @@
  */
 #include <string.h>
 
+#include "base/observe/log_record.h"
 #include "net/cluster/uplink.h"
+#include "net/connection_log.h"
 #include "net/protocol_guard.h"
 #include "net/server_int.h"
 #include "tls/tls_node.h"
@@ -350,7 +352,10 @@ static Connection *take_connection(Server *s, int fd, const NetAddr *peer, Error
     }
     reset(c, fd, peer);
     atomic_store(&c->traits, CLIENT_LOGS_IN);
-    if (engine_setting(s->engine, "log_connections") != 0) {
+    const bool is_logged = engine_setting(s->engine, "log_connections") != 0;
+    if (is_logged && log_is_postgres(s->log)) {
+        connection_log_received(c);
+    } else if (is_logged) {
         char host[SOCKET_ADDR_TEXT_BYTES];
         net_addr_text(peer, host);
         log_line(s->log, LOG_INFO, "connection received: host=%s port=%u", host, peer->port);

@@ -3,6 +3,8 @@
  *
  * A success is audited when its session opens (session/audit/audit.h).
  */
+#include "base/observe/log_record.h"
+#include "net/connection_log.h"
 #include "net/login_int.h"
 #include "session/stats/metrics.h"
 
@@ -65,6 +67,10 @@ void login_count_success(Server *s, const Principal *who)
 void login_log_refusal(Connection *c, const LoginAttempt *attempt, const Error *refusal)
 {
     char host[SOCKET_ADDR_TEXT_BYTES];
+    if (log_is_postgres(c->server->log)) {
+        connection_log_refused(c, &attempt->client->peer, attempt->who.user, attempt->who.database, refusal);
+        return;
+    }
     net_addr_text(&attempt->client->peer, host);
     log_line(c->server->log, LOG_NOTICE, "login refused: host=%s user=%s database=%s: %s", host, attempt->who.user,
              attempt->who.database, refusal->message);

@@ -10,6 +10,7 @@ net_sources = files(
   'cluster/relayed.c',
   'cluster/uplink.c',
   'connection.c',
+  'connection_log.c',
   'due.c',
   'limits.c',
   'firewall.c',

@@ -101,9 +101,9 @@ typedef struct Connection {
     /* Of a task (task.h), until it ends. */
     Turn (*run)(struct Connection *task, uint32_t signals);
     struct Connection *queue_prev, *queue_next; /* among the tasks that wait for a place; guarded by Server.table */
-    bool is_queued;
-    int fd;   /* -1 = closed, or a task */
-    Tls *tls; /* NULL: in clear */
+    int32_t logged_pid; /* by which the log knows it before it has a session (connection_log.h); 0 = none */
+    int fd;             /* -1 = closed, or a task */
+    Tls *tls;           /* NULL: in clear */
     NetAddr peer;
     struct RelayedClient *relayed; /* NULL unless another server has accepted the client; a relay has its own `tls` */
     struct Uplink *uplink;         /* NULL unless this node relays the client */
@@ -115,6 +115,7 @@ typedef struct Connection {
     Deadline deadline;
     uint64_t alias; /* connection_register_alias; 0 = none */
     int64_t since_us;
+    bool is_queued;      /* by queue_prev and queue_next; guarded like them */
     bool unread;         /* there may be bytes to read */
     bool hung_up;        /* read until the end */
     bool unwritable;     /* the socket takes no more; SIGNAL_WRITE will come */

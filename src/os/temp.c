@@ -117,6 +117,43 @@ void temp_unlist_locked(TempFile *t)
     }
 }
 
+static void add_to_all(TempFile *t, uint64_t number)
+{
+    Vfs *v = t->vfs;
+    t->facts = (TempFacts){.number = number, .modified_us = os_wall_us()};
+    mutex_lock(&v->temp_lock);
+    t->next_of_all = v->temp_all;
+    t->link_of_all = &v->temp_all;
+    if (t->next_of_all != NULL) {
+        t->next_of_all->link_of_all = &t->next_of_all;
+    }
+    v->temp_all = t;
+    mutex_unlock(&v->temp_lock);
+}
+
+static void remove_from_all_locked(TempFile *t)
+{
+    if (t->link_of_all != NULL) {
+        *t->link_of_all = t->next_of_all;
+        if (t->next_of_all != NULL) {
+            t->next_of_all->link_of_all = t->link_of_all;
+        }
+    }
+}
+
+size_t temp_list(Vfs *v, TempFacts *out_files, size_t max)
+{
+    size_t n = 0;
+    mutex_lock(&v->temp_lock);
+    for (const TempFile *t = v->temp_all; t != NULL; t = t->next_of_all, n++) {
+        if (n < max) {
+            out_files[n] = t->facts;
+        }
+    }
+    mutex_unlock(&v->temp_lock);
+    return n;
+}
+
 Status temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file)
 {
     TempFile *t = temp_new(v);
@@ -140,6 +177,7 @@ Status temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file)
         t->named = true;
     }
     seal_or_list(t);
+    add_to_all(t, number);
     *out_file = t;
     return ST_OK;
 }
@@ -182,6 +220,7 @@ void temp_free(TempFile *t)
     /* Only now that its bytes are gone may the file leave the list of those that hold clear ones. */
     mutex_lock(&v->temp_lock);
     temp_unlist_locked(t);
+    remove_from_all_locked(t);
     t->is_gone = true;
     temp_leave_locked(t);
     if (t->n_waiting > 0) { /* temp_seal_older has found it meanwhile, and must pass first */
@@ -275,7 +314,12 @@ Status temp_write(TempFile *t, const void *buf, size_t len, uint64_t offset, Err
     TRY(temp_descriptor(t, err, &f));
     enter(t, true);
     const Status st = write_parts(t, f, buf, len, offset, err);
-    leave(t);
+    const int64_t now_us = os_wall_us();
+    mutex_lock(&t->vfs->temp_lock);
+    t->facts.size_bytes = t->size_bytes;
+    t->facts.modified_us = now_us;
+    temp_leave_locked(t);
+    mutex_unlock(&t->vfs->temp_lock);
     temp_descriptor_done(t, f);
     return st;
 }

@@ -9,7 +9,7 @@
 #ifndef RDB_OS_TEMP_INT_H
 #define RDB_OS_TEMP_INT_H
 
-#include "os/temp.h"
+#include "os/temp_list.h"
 #include "os/vfs_int.h"
 
 enum { TEMP_PATH_BYTES = 32, TEMP_KEY_BYTES = 64, TEMP_UNIT_BYTES = 4096 };
@@ -30,8 +30,10 @@ struct TempFile {
      */
     uint32_t n_inside, n_waiting, n_waiting_exclusive;
     bool is_exclusive;
-    bool is_gone;           /* temp_free has closed it */
-    TempFile *next, **link; /* in Vfs.temp_clear; link NULL = not listed */
+    bool is_gone;                         /* temp_free has closed it */
+    TempFile *next, **link;               /* in Vfs.temp_clear; link NULL = not listed */
+    TempFile *next_of_all, **link_of_all; /* likewise in Vfs.temp_all */
+    TempFacts facts;
 
     /* Guarded by the gate. */
     uint64_t size_bytes; /* the end of the last byte written */

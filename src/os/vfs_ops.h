@@ -57,9 +57,10 @@ struct Vfs {
     _Atomic uint64_t temp_number; /* the next name */
     _Atomic uint32_t temp_open;   /* those that keep a descriptor */
     uint32_t temp_open_max;
-    Mutex temp_lock; /* guards the two fields below it and the gate of each TempFile */
+    Mutex temp_lock; /* guards the three fields below it and the gate of each TempFile */
     bool temp_sealing;
     struct TempFile *temp_clear; /* the list of those that are not wholly sealed */
+    struct TempFile *temp_all;   /* the list of those of temp_create */
     Cond temp_gate_opened;
 };
 

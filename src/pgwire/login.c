@@ -6,15 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/observe/log_record.h"
 #include "base/try.h"
 #include "catalog/shard/groups.h"
 #include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
+#include "net/connection_log.h"
 #include "net/task.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
 #include "pgwire/relay_scan.h"
 #include "session/cluster/carry.h"
+#include "session/log/server_log.h"
 #include "settings/value.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
@@ -206,7 +209,7 @@ static Status open_session(Connection *c, Str carried)
         .user = l->attempt.who.user,
         .database = l->attempt.who.database,
         .application_name = application,
-        .pid = carried.len > 0 ? carried_pid(server_engine(s), pg(c)->told_pid) : engine_new_pid(server_engine(s)),
+        .pid = carried.len > 0 ? carried_pid(server_engine(s), pg(c)->told_pid) : connection_take_pid(c),
         .settings = l->settings,
         .n_settings = l->n_settings,
         .client_address = host,
@@ -258,6 +261,10 @@ static void log_authorized(Connection *c)
     if (l->from.client.encrypted) {
         snprintf(encryption, sizeof encryption, " SSL enabled (protocol=%s, cipher=%s, bits=%d)", tls->version,
                  tls->cipher, tls->bits);
+    }
+    if (log_is_postgres(server_log(c->server))) {
+        session_log_authorized(pg(c)->session, encryption);
+        return;
     }
     log_line(server_log(c->server), LOG_INFO, "connection authorized: pid=%d user=%s database=%s%s", c->pid,
              l->attempt.who.user, l->attempt.who.database, encryption);

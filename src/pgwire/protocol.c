@@ -4,8 +4,10 @@
 #include "pgwire/protocol.h"
 
 #include "base/guard.h"
+#include "base/observe/log_record.h"
 #include "pgwire/pgwire_int.h"
 #include "session/cluster/carry.h"
+#include "session/log/server_log.h"
 #include "session/replica/reads.h"
 
 /* ---- open and close ---- */
@@ -29,7 +31,12 @@ static bool take_opening(Connection *c, Str opening, uint32_t parcel_bytes)
 
 static void log_disconnection(const Connection *c)
 {
-    if (engine_setting(server_engine(c->server), "log_disconnections") != 0) {
+    if (engine_setting(server_engine(c->server), "log_disconnections") == 0) {
+        return;
+    }
+    if (log_is_postgres(server_log(c->server))) {
+        session_log_disconnection(pg(c)->session, os_monotonic_us() - c->since_us);
+    } else {
         char host[SOCKET_ADDR_TEXT_BYTES];
         net_addr_text(&c->peer, host);
         log_line(server_log(c->server), LOG_INFO, "disconnection: pid=%d host=%s port=%u session time: %.3f s", c->pid,
@@ -46,6 +53,7 @@ void pgwire_close_session(Connection *c, SessionEnd how)
         worker_statement_begin(c->worker);
         replication_close(pg(c)->replication);
         pg(c)->replication = NULL;
+        log_disconnection(c);
         connection_lend_output(c);
         session_close(pg(c)->session);
         connection_reclaim_output(c);
@@ -53,7 +61,6 @@ void pgwire_close_session(Connection *c, SessionEnd how)
         pg(c)->session = NULL;
         c->cx = NULL;
         c->fence.session = NULL;
-        log_disconnection(c);
     }
     session_counted_out(c);
     login_free(c);
@@ -64,6 +71,9 @@ static void fail_connection(Connection *c, const Error *problem)
 {
     Error err;
     err_clear(&err);
+    if (pg(c)->session != NULL && log_is_postgres(server_log(c->server))) {
+        session_log_end(pg(c)->session, problem);
+    }
     order_event(&pg(c)->order, ORDER_CLOSE);
     connection_sent(c, convert_problem(c, LSN_NONE, REPLY_FATAL, problem, &err));
     pgwire_close_session(c, session_end_by(problem->status));

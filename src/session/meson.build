@@ -47,6 +47,7 @@ session_sources = files(
   'interrupts.c',
   'invalidation.c',
   'log/auto_explain.c',
+  'log/server_log.c',
   'log/shown_text.c',
   'log/statement_log.c',
   'login.c',

@@ -62,7 +62,8 @@ void session_notice(Session *s, const char *severity, Status code, const char *d
 {
     Error notice;
     va_list ap;
-    if (tape_replays(&s->view) || !is_wanted(s, severity)) { /* home has said it already */
+    const bool is_logged = strcmp(severity, "WARNING") == 0 && log_is_postgres(s->engine->log);
+    if (tape_replays(&s->view) || !(is_logged || is_wanted(s, severity))) { /* home has said it already */
         return;
     }
     err_clear(&notice);
@@ -76,7 +77,10 @@ void session_notice(Session *s, const char *severity, Status code, const char *d
         err_detail(&notice, "%s", detail);
     }
     catalog_name_types(&s->cx, &s->view, &notice);
-    queue(s, severity, &notice);
+    if (is_logged) {
+        session_log_notice(s, LOG_WARNING, &notice);
+    }
+    notice_pass_on(s, severity, &notice);
 }
 
 void frame_notice(Session *s, const char *severity, Error *notice)
@@ -88,7 +92,7 @@ void frame_notice(Session *s, const char *severity, Error *notice)
         {"DEBUG", LOG_DEBUG}, {"INFO", LOG_INFO}, {"NOTICE", LOG_NOTICE}, {"WARNING", LOG_WARNING}, {"LOG", LOG_ASKED}};
     for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
         if (strcmp(levels[i].severity, severity) == 0) {
-            session_log_message(s, levels[i].level, notice->message);
+            session_log_notice(s, levels[i].level, notice);
         }
     }
     if (!is_wanted(s, severity)) {

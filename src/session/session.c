@@ -52,6 +52,7 @@ Status session_leave(Session *s, Status st)
         s->error.position = 0; /* where in the text it happened to be says nothing */
     }
     stats_failed(s);
+    statement_log_note_failure(s);
     frame_name_types(s); /* while the transaction can still be asked */
     s->own->audit.error_recorded = false;
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
@@ -274,7 +275,10 @@ static Status keep_options(Session *s, const SessionOptions *o)
             *tls = *o->tls;
         }
     }
-    bool kept = own->options.user != NULL && own->options.database != NULL && own->options.client_address != NULL &&
+    if (o->certificate.len > 0) {
+        own->options.certificate.p = arena_strndup(&own->arena, o->certificate.p, o->certificate.len);
+    }
+    bool kept = (o->certificate.len == 0 || own->options.certificate.p != NULL) && own->options.user != NULL && own->options.database != NULL && own->options.client_address != NULL &&
                 (o->tls == NULL || own->options.tls != NULL) &&
                 (o->server_address == NULL || own->options.server_address != NULL);
     return kept ? ST_OK : ctx_nomem(&s->cx, SESSION_ARENA_BYTES);

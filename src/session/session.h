@@ -38,6 +38,7 @@ typedef struct SessionOptions {
     int32_t server_port;
     int32_t client_port;
     const struct NetTls *tls; /* how its bytes are encrypted (os/net/socket.h); NULL = they are not */
+    Str certificate;          /* the client's, in DER; empty if there is none, or if the protocol does not keep it */
     SessionOrigin origin;
     Str carried; /* the state of a session that goes on here (cluster/carry.h), in place of all settings */
     /* Around waits, and at every interrupt poll (see Ctx): how a server gives up its run token. NULL = nothing. */

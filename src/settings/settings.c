@@ -534,6 +534,9 @@ static SettingValue shown_value(const SessionSettings *s, SettingId id, const Se
         shown = (SettingValue){.i = releases[at].number, .s = str_from(releases[at].text)};
     } else if (v->i == SETTING_AUTO && setting_takes_auto(id)) { /* programs read a number */
         shown.i = server_setting_auto(s->server, id);
+    } else if (id == SETTING_shared_buffers && s->base->source[id] == SETTING_FROM_DEFAULT) {
+        const int64_t pool_kb = server_setting_auto(s->server, SETTING_buffer_pool_size);
+        shown.i = pool_kb > 0 ? pool_kb * 1024 / setting_scaled(id, 1) : v->i; /* monitors read the pool's size here */
     }
     return shown;
 }

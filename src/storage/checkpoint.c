@@ -14,8 +14,10 @@
  */
 #include "storage/checkpoint.h"
 
+#include "base/observe/log_record.h"
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/wal/checkpoint_log.h"
 #include "storage/wal/checkpointer.h"
 #include "storage/follow/follow_int.h"
 
@@ -237,11 +239,13 @@ Status checkpoint_run(Ctx *cx, Store *s)
     uint64_t last = atomic_load_explicit(&s->last_checkpoint_lsn, memory_order_relaxed);
     int64_t start_us = os_monotonic_us();
     const uint64_t synced_us = count_read(&s->data_sync_us);
-    bool asked = wanted > atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed) || due_by_space(s) ||
+    const bool is_forced = wanted > atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed);
+    bool asked = is_forced || due_by_space(s) ||
                  begin - last >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal->space_wanted, false, memory_order_release);
     atomic_store_explicit(&s->wal->kept_released, false, memory_order_relaxed);
     const bool follows = store_is_follower(s);
+    const CheckpointStart start = checkpoint_log_start(s, is_forced ? "immediate force wait" : asked ? "wal" : "time");
     Status st = follows ? restartpoint_locked(cx, s) : checkpoint_locked(cx, s);
     begin = follows ? lsn_max((Lsn){last}, (Lsn){s->control.begin_lsn}).v : begin;
     count_own(asked ? &s->checkpoints_asked : &s->checkpoints_timed, 1);
@@ -252,6 +256,10 @@ Status checkpoint_run(Ctx *cx, Store *s)
         atomic_store_explicit(&s->last_checkpoint_segment, segment, memory_order_relaxed);
         atomic_store_explicit(&s->last_checkpoint_lsn, begin, memory_order_relaxed);
         atomic_store_explicit(&s->last_checkpoint_us, os_monotonic_us(), memory_order_relaxed);
+    }
+    if (st == ST_OK && log_is_postgres(s->log)) {
+        checkpoint_log_complete(s, &start, took_us, sync_us < took_us ? sync_us : took_us, begin - last);
+    } else if (st == ST_OK) {
         bool wanted_in_log = atomic_load_explicit(&s->log_checkpoints, memory_order_relaxed);
         log_line(s->log, wanted_in_log ? LOG_INFO : LOG_DEBUG,
                  "%s complete: %lld ms, %llu KiB of log since the last one; redo from %llu",

@@ -440,6 +440,7 @@ typedef struct Checkpointer {
     _Atomic uint64_t writes_below;  /* it waits for the pages that have been dirty since before this LSN */
     _Atomic uint64_t allowed_bytes; /* operations wait while the log is this long */
     Lsn keeps_from;                 /* checkpoint_keep_log; guarded by checkpoint_mutex */
+    uint64_t estimated_bytes;       /* of WAL between two checkpoints, for the server log; likewise */
 } Checkpointer;
 
 /* ---- a store on a borrowed log (follow/) ---- */
@@ -529,7 +530,8 @@ struct Store {
     /* Change under checkpoint_mutex: */
     _Atomic uint64_t checkpoints_timed, checkpoints_asked, checkpoint_pages, checkpoint_us, checkpoint_sync_us;
     /* Change under writer.mutex: */
-    _Atomic uint64_t data_sync_us, session_pages, session_syncs;
+    _Atomic uint64_t data_syncs, data_sync_us, session_pages, session_syncs;
+    _Atomic uint64_t longest_sync_us; /* of the data file; each checkpoint resets it, without that mutex */
     OsThread *writer_thread;
     Budget job_budget;
 };

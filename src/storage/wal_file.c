@@ -107,6 +107,7 @@ static Status prepare_one(Ctx *cx, Wal *w)
         }
         return note_full(w, st);
     }
+    count_own(&w->segments_added, 1);
     segment_is_ready(w);
     return ST_OK;
 }
@@ -133,6 +134,7 @@ static Status retire_one(Ctx *cx, Wal *w, uint64_t number)
     char to[WAL_PATH_BYTES];
     wal_segment_path(number, from);
     if (number < w->recycle_from || !wal_wants_spare(w)) {
+        count_own(&w->segments_removed, 1);
         return vfs_unlink(w->files.vfs, from, cx->err);
     }
     wal_segment_path(newest_segment(w) + 1, to);
@@ -146,6 +148,7 @@ static Status retire_one(Ctx *cx, Wal *w, uint64_t number)
         err_clear(cx->err);
         return ST_OK;
     }
+    count_own(&w->segments_recycled, 1);
     segment_is_ready(w);
     return ST_OK;
 }

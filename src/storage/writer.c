@@ -211,7 +211,12 @@ static Status write_in_place(Ctx *cx, Store *s)
     SYNC_POINT("writer.before_sync");
     const int64_t began_us = os_monotonic_us();
     st = st == ST_OK ? file_sync(s->data, cx->err) : st;
-    count_own(&s->data_sync_us, (uint64_t)(os_monotonic_us() - began_us));
+    const uint64_t sync_us = (uint64_t)(os_monotonic_us() - began_us);
+    count_own(&s->data_syncs, 1);
+    count_own(&s->data_sync_us, sync_us);
+    if (sync_us > atomic_load(&s->longest_sync_us)) {
+        atomic_store(&s->longest_sync_us, sync_us);
+    }
     if (st == ST_OK && cx->tally != NULL) {
         count_own(&s->session_pages, wr->n);
         count_own(&s->session_syncs, 1);

@@ -1,70 +1,259 @@
 /*
- * sysinfo/directory.c: what monitors ask of this node's data directory: pg_ls_waldir, pg_control_system, and whether replay is paused.
+ * sysinfo/directory.c: what monitors ask of this node's directories: the pg_ls_* functions, and whether replay is paused.
  */
+#include "sysinfo/directory.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 #include "catalog/objects/routine.h"
-#include "catalog/upgrade/upgrade.h"
 #include "os/file.h"
-#include "sysinfo/sysinfo_int.h"
+#include "os/temp_list.h"
+#include "storage/wal/wal_facts.h"
+#include "storage/wal_format.h"
 #include "types/datetime/datetime.h"
 
 enum { US_PER_SECOND = 1000000 };
 
-/* *out_found false: the file is gone, or the directory is not on a disk. */
-static Status file_facts(SysRow *r, const char *path, int64_t *out_bytes, int64_t *out_modified_us, bool *out_found)
+static int64_t timestamp_of(int64_t unix_s)
+{
+    return (unix_s - SECS_1970_TO_2000) * US_PER_SECOND;
+}
+
+bool sys_file_facts(const char *directory, const char *name, SysFile *out_file)
 {
     struct stat facts;
-    const char *whole = arena_printf(r->cx->arena, "%s/%s", vfs_root(r->session->directory), path);
-    if (whole == NULL) {
-        return ctx_nomem(r->cx, strlen(path));
+    char path[PATH_MAX];
+    if (snprintf(path, sizeof path, "%s/%s", directory, name) >= (int)sizeof path || stat(path, &facts) != 0 ||
+        !S_ISREG(facts.st_mode)) {
+        return false;
     }
-    *out_found = stat(whole, &facts) == 0 && S_ISREG(facts.st_mode);
-    if (*out_found) {
-        *out_bytes = facts.st_size;
-        *out_modified_us = (facts.st_mtime - SECS_1970_TO_2000) * US_PER_SECOND;
+    *out_file = (SysFile){facts.st_size, timestamp_of(facts.st_mtime)};
+    return true;
+}
+
+Status sys_begin_restricted(FnCtx *fx, SysRow *out_row)
+{
+    TRY(sys_begin(fx, out_row));
+    return catalog_may_call_restricted(fx->cx, out_row->view, fx->call->fn, out_row->session->role, 0);
+}
+
+Status sys_resolve_path(SysRow *r, Str text, const char **out_path)
+{
+    const bool is_absolute = text.len > 0 && text.p[0] == '/';
+    *out_path = arena_printf(r->cx->arena, "%s%s%.*s", is_absolute ? "" : vfs_root(r->session->directory),
+                             is_absolute ? "" : "/", (int)text.len, text.p);
+    return *out_path != NULL ? ST_OK : ctx_nomem(r->cx, text.len);
+}
+
+/* ---- reading a directory ---- */
+
+typedef struct Listing {
+    SysRow *r;
+    SrfState *state;
+    const char *directory;
+    const char *shown; /* its name in errors */
+    bool may_be_missing;
+    bool has_dots; /* "." and ".." are listed */
+    Status (*add)(const struct Listing *l, const char *name);
+} Listing;
+
+static Status cannot_open(const Listing *l, int cause)
+{
+    char reason[128];
+    const Status st = cause == ENOENT    ? ST_FILE_NOT_FOUND
+                      : cause == EACCES  ? ST_INSUFFICIENT_PRIVILEGE
+                      : cause == ENOTDIR ? ST_WRONG_OBJECT_TYPE
+                                         : ST_IO_ERROR;
+    return err_set(l->r->cx->err, st, "could not open directory \"%s\": %s", l->shown,
+                   strerror_r(cause, reason, sizeof reason));
+}
+
+/* A name that is not UTF-8 cannot be a text, and is left out. */
+static Status add_names(const Listing *l, DIR *dir)
+{
+    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir)) {
+        const bool is_dots = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
+        TRY(ctx_poll(l->r->cx));
+        if ((l->has_dots || !is_dots) && utf8_valid(e->d_name, strlen(e->d_name), NULL)) {
+            TRY(l->add(l, e->d_name));
+        }
     }
     return ST_OK;
 }
 
-typedef struct Listing {
-    SysRow r;
-    SrfState *state;
-} Listing;
-
-static Status add_segment(void *arg, const char *name)
+static Status list_directory(const Listing *l)
 {
-    Listing *l = arg;
+    DIR *dir = opendir(l->directory);
+    if (dir == NULL) {
+        return errno == ENOENT && l->may_be_missing ? ST_OK : cannot_open(l, errno);
+    }
+    const Status st = add_names(l, dir);
+    closedir(dir);
+    return st;
+}
+
+static Status add_file_row(FnCtx *fx, SrfState *state, const char *name, const SysFile *file)
+{
     const StrView text = strview_make(name, (uint32_t)strlen(name));
-    const char *path = arena_printf(l->r.cx->arena, "wal/%s", name);
-    int64_t bytes = 0, modified_us = 0;
-    bool found = false;
-    TRY(path != NULL ? file_facts(&l->r, path, &bytes, &modified_us, &found) : ctx_nomem(l->r.cx, text.len));
-    return found ? srf_add(l->r.fx, l->state, (const void *[]){&text, &bytes, &modified_us}) : ST_OK;
+    return srf_add(fx, state, (const void *[]){&text, &file->bytes, &file->modified_us});
 }
 
-static Status list_log(FnCtx *fx, SrfState *state, const void *const *values)
+static Status add_file(const Listing *l, const char *name)
 {
-    Listing l = {.state = state};
-    (void)values;
-    TRY(sys_begin(fx, &l.r));
-    TRY(catalog_may_call_restricted(fx->cx, l.r.view, fx->call->fn, l.r.session->role, 0));
-    return vfs_list(l.r.session->directory, "wal", add_segment, &l, fx->cx->err);
+    SysFile file;
+    if (name[0] == '.' || !sys_file_facts(l->directory, name, &file)) {
+        return ST_OK;
+    }
+    return add_file_row(l->r->fx, l->state, name, &file);
 }
 
-/* Both versions are the format of the directory. The identifier is that of IDENTIFY_SYSTEM. */
-static Status control_system(FnCtx *fx, SrfState *state, const void *const *values)
+Status sys_list_files(SysRow *r, SrfState *state, const char *directory)
+{
+    return list_directory(&(Listing){
+        .r = r, .state = state, .directory = directory, .shown = directory, .may_be_missing = true, .add = add_file});
+}
+
+/* ---- pg_ls_dir ---- */
+
+static Status add_name(const Listing *l, const char *name)
+{
+    const StrView text = strview_make(name, (uint32_t)strlen(name));
+    return srf_add(l->r->fx, l->state, (const void *[]){&text});
+}
+
+static bool goes_up(const char *path)
+{
+    for (const char *at = strstr(path, ".."); at != NULL; at = strstr(at + 1, "..")) {
+        if ((at == path || at[-1] == '/') && (at[2] == '/' || at[2] == '\0')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+    const size_t len = strlen(directory);
+    return strncmp(path, directory, len) == 0 && (path[len] == '/' || path[len] == '\0') && !goes_up(path + len);
+}
+
+/* Only pg_read_server_files may look beyond the data directory and log_directory. */
+static Status check_path(SysRow *r, const char *path, bool is_absolute)
+{
+    CatObject role;
+    const char *logs = NULL;
+    bool reads_all = false;
+    TRY(catalog_object(r->cx, r->view, CAT_ROLE, r->session->role, &role));
+    TRY(catalog_is_member(r->cx, r->view, r->session->role, ROLE_READ_SERVER_FILES, CAT_PRIVILEGED, &reads_all));
+    if (role.superuser || reads_all || is_within(path, vfs_root(r->session->directory))) {
+        return ST_OK;
+    }
+    if (is_absolute && sys_log_directory(r, &logs) == ST_OK && is_within(path, logs)) {
+        return ST_OK;
+    }
+    err_clear(r->cx->err);
+    return sys_fail(r, ST_INSUFFICIENT_PRIVILEGE,
+                    is_absolute ? "absolute path not allowed" : "path must be in or below the data directory");
+}
+
+static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    const bool has_options = fx->call->fn->nargs == 3;
+    const Str given = strview_str(values[0]);
+    SysRow r;
+    Listing l = {.r = &r,
+                 .state = state,
+                 .shown = arena_strndup(fx->cx->arena, given.p, given.len),
+                 .may_be_missing = has_options && *(const uint8_t *)values[1] != 0,
+                 .has_dots = has_options && *(const uint8_t *)values[2] != 0,
+                 .add = add_name};
+    if (l.shown == NULL) {
+        return ctx_nomem(fx->cx, given.len);
+    }
+    TRY(sys_begin_restricted(fx, &r));
+    TRY(sys_resolve_path(&r, given, &l.directory));
+    TRY(check_path(&r, l.directory, l.shown[0] == '/'));
+    return list_directory(&l);
+}
+
+/* ---- the directories of the engine ---- */
+
+static Status list_wal(FnCtx *fx, SrfState *state, const void *const *values)
 {
     SysRow r;
-    int64_t bytes = 0, modified_us = 0;
-    bool found = false;
+    const char *directory = NULL;
     (void)values;
-    TRY(sys_begin(fx, &r));
-    const int32_t format = (int32_t)catalog_active_format(r.view->catalog);
-    const int64_t id = (int64_t)(load_u64(store_uuid(txn_store(catalog_txns(r.view->catalog)))) & INT64_MAX);
-    TRY(file_facts(&r, "control", &bytes, &modified_us, &found));
-    return srf_add(fx, state, (const void *[]){&format, &format, &id, found ? &modified_us : NULL});
+    TRY(sys_begin_restricted(fx, &r));
+    TRY(sys_resolve_path(&r, STR_LIT("wal"), &directory));
+    return sys_list_files(&r, state, directory);
 }
+
+/* The archiver keeps a position, and no files of status. Each full segment beyond it is listed as ready. */
+static Status list_archive_status(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    uint64_t first = 0, end = 0;
+    (void)values;
+    TRY(sys_begin_restricted(fx, &r));
+    store_unarchived_segments(txn_store(catalog_txns(r.view->catalog)), &first, &end);
+    for (uint64_t segment = first; segment < end; segment++) {
+        char path[WAL_PATH_BYTES], name[WAL_PATH_BYTES + sizeof ".ready"];
+        SysFile file;
+        wal_segment_path(segment, path);
+        (void)snprintf(name, sizeof name, "%s.ready", strchr(path, '/') + 1);
+        if (sys_file_facts(vfs_root(r.session->directory), path, &file)) {
+            TRY(add_file_row(fx, state, name, &(SysFile){.modified_us = file.modified_us}));
+        }
+    }
+    return ST_OK;
+}
+
+static Status add_temporary_files(SysRow *r, SrfState *state)
+{
+    enum { NEWER_FILES = 64 }; /* room for those that are made meanwhile; any further ones are missed */
+    const size_t room = temp_list(r->session->directory, NULL, 0) + NEWER_FILES;
+    TempFacts *files = ARENA_ARRAY(r->cx->arena, TempFacts, room);
+    if (files == NULL) {
+        return ctx_nomem(r->cx, room * sizeof *files);
+    }
+    const size_t n = temp_list(r->session->directory, files, room);
+    for (size_t i = 0; i < n && i < room; i++) {
+        char name[24];
+        (void)snprintf(name, sizeof name, "%llu", (unsigned long long)files[i].number);
+        const SysFile file = {(int64_t)files[i].size_bytes, timestamp_of(files[i].modified_us / US_PER_SECOND)};
+        TRY(add_file_row(r->fx, state, name, &file));
+    }
+    return ST_OK;
+}
+
+/* All temporary files lie in pg_default. */
+static Status list_temporary(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    enum { DEFAULT_TABLESPACE = 1663 };
+    const Oid tablespace = fx->call->fn->nargs > 0 ? *(const Oid *)values[0] : DEFAULT_TABLESPACE;
+    SysRow r;
+    CatRow row;
+    TRY(sys_begin_restricted(fx, &r));
+    TRY(sys_find(&r, pg_tablespace_oid_index, tablespace, &row));
+    if (row.values == NULL) {
+        return err_set(r.cx->err, ST_UNDEFINED_OBJECT, "tablespace with OID %u does not exist", tablespace);
+    }
+    return tablespace == DEFAULT_TABLESPACE ? add_temporary_files(&r, state) : ST_OK;
+}
+
+/* Logical decoding reads the event store, so it writes no snapshots, no mappings and no files of a slot. */
+static Status list_no_files(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    (void)state, (void)values;
+    return sys_begin_restricted(fx, &r);
+}
+
+/* ---- replay ---- */
 
 /* A follower's replay cannot be paused. */
 SYS_FN(is_replay_paused)
@@ -85,6 +274,13 @@ SYS_FN(replay_pause_state)
 
 static const KernelDef kernels[] = {SYS_F4("pg_is_wal_replay_paused", is_replay_paused, FN_READS_SESSION),
                                     SYS_F4("pg_get_wal_replay_pause_state", replay_pause_state, FN_READS_SESSION)};
-static const SrfDef srfs[] = {{.fn = 3354, .rows = list_log, .flags = FN_READS_SESSION, .since_format = 4},
-                              {.fn = 3441, .rows = control_system, .flags = FN_READS_SESSION, .since_format = 4}};
+#define LISTING(oid, code, format)                                                                                     \
+    {                                                                                                                  \
+        .fn = (oid), .rows = (code), .flags = FN_READS_SESSION, .since_format = (format)                               \
+    }
+static const SrfDef srfs[] = {
+    LISTING(2625, list_any, 7),       LISTING(3297, list_any, 7),       LISTING(3354, list_wal, 4),
+    LISTING(5029, list_temporary, 7), LISTING(5030, list_temporary, 7), LISTING(5031, list_archive_status, 7),
+    LISTING(6270, list_no_files, 7),  LISTING(6271, list_no_files, 7),
+};
 const SysList sys_directory_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -1,6 +1,7 @@
 /*
  * sysinfo/register.c: hands this module's functions to the registry.
  */
+#include "sysinfo/directory.h"
 #include "sysinfo/keys/keys.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/registry_batch.h"
@@ -39,6 +40,8 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_backups_list,
         &sys_backends_list,
         &sys_directory_list,
+        &sys_control_list,
+        &sys_log_files_list,
         &sys_reshape_list,
         &sys_notify_list,
         &sys_trigger_list,

@@ -289,6 +289,24 @@ def a_promotion_applies_what_nobody_has_reloaded():
     leader.start()
 
 
+def each_node_logs_in_the_shared_format():
+    def prefix_of(node):
+        sqlstate(lambda: node.rows("select 1 / 0", cluster_route="local"))
+        return re.findall(r"(.*)ERROR.*division by zero", node.log())[-1:]
+    run(c.leader(), "alter system set log_line_prefix = 'shared %d '", "select pg_reload_conf()")
+    for node in c.nodes:
+        wait_until(lambda n=node: prefix_of(n) == ["shared postgres "], "the format of each node")
+    follower = c.followers()[0]
+    follower.stop()
+    follower.start()
+    wait_until(lambda: prefix_of(follower) == ["shared postgres "], "the format after a restart")
+    assert follower.rows("select min_recovery_end_lsn <= pg_last_wal_replay_lsn(), w.name is not null"
+                         " from pg_control_recovery(), pg_control_checkpoint()"
+                         " left join pg_ls_waldir() w on w.name = redo_wal_file", cluster_route="local") == [("t", "t")]
+    run(c.leader(), "alter system reset log_line_prefix", "select pg_reload_conf()")
+    c.settle()
+
+
 def further_groups_follow():
     def in_own_group(node, name):
         with contextlib.closing(node.connect(cluster_route="any")) as session:
@@ -327,6 +345,7 @@ with tempfile.TemporaryDirectory(prefix="rustdb-test-") as path:
         tap.run(new_nodes_start_with_the_files_of_the_leader, a_change_reaches_all_nodes_from_any,
                 a_signal_at_one_node_applies_a_change, a_local_session_changes_its_own_node,
                 some_settings_stay_with_a_node, a_node_that_was_down_catches_up_before_it_serves,
+                each_node_logs_in_the_shared_format,
                 host_rules_are_edited_on_any_node, rules_of_one_node_stay_there, an_operator_undoes_a_lockout,
                 a_node_starts_again_once_its_bad_setting_is_reset, the_archive_outlasts_a_failover,
                 a_restore_takes_nothing_from_the_catalog, an_archive_that_ends_by_accident_raises_an_alert,

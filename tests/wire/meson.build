@@ -65,6 +65,7 @@ wire_scripts = [
   'test_locks',
   'test_partitions',
   'test_log',
+  'test_log_formats',
   'test_logical',
   'test_login',
   'test_long_values',

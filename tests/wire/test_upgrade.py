@@ -241,6 +241,17 @@ def an_upgrade_keeps_the_defaults_of_its_release():
                     wait_until(lambda c=connection, level=level: rows(c, KEPT)[0][0] == level, change)
 
 
+def in_an_upgraded_directory_only_log_format_selects_postgresqls():
+    with unpacked("clean", release=FORMAT_6) as folder:
+        (folder / "clean").rename(folder / "data")
+        options = ("--set", "archive_directory=", "--set", "log_line_prefix=prefix ", "--set", "logging_collector=on",
+                   "--set", "log_filename=server.log")
+        for more, shown in ((), "text"), ((), "text"), (("--set", "log_format=postgresql"), "postgresql"):
+            with Server(PROGRAM, *options, *more, data=folder, locale=None) as server:
+                assert rows(server.connect(), "SHOW log_format") == [[shown]]
+                assert ("prefix LOG:  " in server.log()) == (folder / "data/log/server.log").exists() == bool(more)
+
+
 def a_directory_of_format_6_gets_the_newer_statistics_from_analyze():
     newer = """SELECT count(*) FILTER (WHERE relkind = 'i') > 0,
                       count(*) FILTER (WHERE 4 IN (stakind1, stakind2, stakind3, stakind4)) > 0
@@ -339,6 +350,7 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3_routines_without_arguments_keep_their_index_entries, format_3_cluster_is_dumped,
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
         an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
+        in_an_upgraded_directory_only_log_format_selects_postgresqls,
         an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)

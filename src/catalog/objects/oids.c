@@ -116,6 +116,15 @@ static Status next_oid_locked(Ctx *cx, Catalog *c, Oid *out_oid)
     return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "all object identifiers are in use");
 }
 
+Status catalog_peek_oid(Ctx *cx, CatView *v, Oid *out_oid)
+{
+    CatRow row;
+    uint64_t count = 0;
+    TRY(read_counter(cx, v, &row, &count));
+    *out_oid = oid_of_count(count);
+    return ST_OK;
+}
+
 Status catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
 {
     if (c->is_outside_home) { /* home may give the same OID to an object of all members */

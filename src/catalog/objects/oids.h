@@ -30,4 +30,7 @@ STATUS oid_window_fill(Ctx *cx, CatView *v, OidWindow *w);
 /* Frees the catalog's window, if it has one. */
 void oid_window_free(Catalog *c);
 
+/* Gives the first OID that has not been reserved. As in PostgreSQL, OIDs are reserved in batches ahead of their use. */
+STATUS catalog_peek_oid(Ctx *cx, CatView *v, Oid *out_oid);
+
 #endif

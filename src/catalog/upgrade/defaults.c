@@ -18,6 +18,7 @@ static const KeptDefault KEPT[] = {
     {4, 5, "code_privileges", "author"}, /* releases 0.1 and 0.2 ran code with its caller's privileges */
     {2, 4, "cluster_move_sessions", "off"}, {2, 4, "cluster_session_wait", "-1"},
     {2, 5, "cluster_drain_clients", "off"}, {6, 6, "compatibility_level", "0.5"},
+    {2, 6, "log_format", "text"}, /* these releases ignored log_line_prefix and log_destination */
 };
 
 static Status each_kept(int format, DefaultVisitor *visit, void *arg)

@@ -49,22 +49,12 @@ static void replica_entry_init(ReplicaEntry *entry, Groups *g, GroupId group)
 
 /* ---- replica entries of further groups ---- */
 
-/* Names the group: in JSON as the first field, and in text after the time and the level (base/observe/log.c). */
-static void write_line(void *arg, const char *line, size_t len)
+static void log_with_group(void *arg, const LogRecord *record)
 {
-    enum { TEXT_HEAD_BYTES = sizeof "2026-01-02 03:04:05.678901 UTC WARNING  " - 1, LINE_BYTES = 8192 + 32 };
     const ReplicaEntry *entry = arg;
-    const Log *log = entry->groups->log;
-    const bool is_json = entry->log.format == LOG_JSON;
-    const size_t head = is_json ? 1 : TEXT_HEAD_BYTES;
-    char named[LINE_BYTES];
-    const int all = len <= head ? -1
-                    : is_json   ? snprintf(named, sizeof named, "{\"group\":%" PRIu32 ",%.*s", entry->group,
-                                           (int)(len - head), line + head)
-                                : snprintf(named, sizeof named, "%.*sgroup %" PRIu32 ": %.*s", (int)head, line,
-                                           entry->group, (int)(len - head), line + head);
-    const bool fits = all > 0 && (size_t)all < sizeof named;
-    log->write_line(log->sink, fits ? named : line, fits ? (size_t)all : len);
+    LogRecord named = *record;
+    named.group = entry->group;
+    log_forward(entry->groups->log, &named);
 }
 
 static void on_ended(void *arg)
@@ -100,12 +90,8 @@ ReplicaEntry *replica_entry_new(Groups *g, GroupId group)
     engine->settings = g->settings;
     engine->n_settings = g->n_settings - KEYLESS_PAIRS;
     if (g->log != NULL) {
-        entry->log = (Log){.min_level = atomic_load(&g->log->min_level),
-                           .format = g->log->format,
-                           .write_line = write_line,
-                           .sink = entry,
-                           .now_us = g->log->now_us,
-                           .clock = g->log->clock};
+        entry->log = (Log){.min_level = atomic_load(&g->log->min_level)};
+        log_relay(&entry->log, &entry->log_sink, g->log, log_with_group, entry);
         engine->log = &entry->log;
     }
     return entry;

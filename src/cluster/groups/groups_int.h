@@ -7,6 +7,7 @@
 #include <limits.h>
 
 #include "base/map.h"
+#include "base/observe/log_record.h"
 #include "cluster/groups/groups.h"
 #include "os/thread.h"
 #include "session/cluster/group_ops.h"
@@ -56,6 +57,7 @@ struct ReplicaEntry {
     /* Of a further group. The supervisor's own, or unchanged while the replica runs. */
     NodeOptions options;
     Log log;
+    LogRecordSink log_sink;
     char directory[PATH_MAX];
     struct Server *server; /* the replica's thread sets it, while the replica entry is not among the group servers */
     ReplicaEntry *next_server;

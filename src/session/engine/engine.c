@@ -27,6 +27,7 @@
 #include "session/engine/archiving.h"
 #include "session/engine/paused_work.h"
 #include "session/feed/engine_feed.h"
+#include "session/log/server_log.h"
 #include "session/replica/replica_int.h"
 #include "session/plan_cache/shared_plans.h"
 #include "settings/bare_time.h"
@@ -156,6 +157,7 @@ void engine_reload(Engine *e)
     mutex_lock(&e->reload_mutex);
     Status st = read_conf(e, true, &err);
     if (st == ST_OK) {
+        engine_configure_log(e);
         governor_reload(e->governor);
         archiving_reload(e);
         follow_max_connections(e);
@@ -687,6 +689,7 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
         return catalog_salvage(cx, e->catalog, e->txns, engine_feed_mend, e);
     }
     TRY(open_data(cx, e, o, is_complete));
+    engine_configure_log(e);
     return start_services(cx, e, o);
 }
 

@@ -14,10 +14,11 @@ static Session *session_of(const Ctx *cx)
 
 static void wait_settings(const Ctx *cx, LockWaitSettings *settings)
 {
-    const Session *s = session_of(cx);
+    Session *s = session_of(cx);
     if (s != NULL) {
         settings->deadlock_timeout_us = setting_i64(s->settings, SETTING_deadlock_timeout) * 1000;
         settings->log_waits = setting_on(s->settings, SETTING_log_lock_waits);
+        settings->log = log_is_postgres(s->engine->log) ? session_log(s) : NULL;
     }
 }
 
@@ -27,7 +28,9 @@ static void log_statement(const Ctx *cx, int32_t pid)
     Session *s = session_of(cx);
     struct Activity a;
     if (s != NULL && s->engine->log != NULL && sessions_activity(s->engine, pid, &a)) {
-        log_line(session_log(s), LOG_ERROR, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
+        /* Analyzers of PostgreSQL's formats count each ERROR as an error of its own. */
+        const LogLevel level = log_is_postgres(s->engine->log) ? LOG_ASKED : LOG_ERROR;
+        log_line(session_log(s), level, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
     }
 }
 

@@ -3,25 +3,71 @@
  */
 #include <stdio.h>
 
-#include "base/observe/log_long.h"
 #include "base/rng.h"
 #include "parse/connection_secrets.h"
 #include "session/core.h"
 #include "session/log/shown_text.h"
 
-enum { VERBOSITY_TERSE = 0 }; /* among the words of log_error_verbosity */
+enum { VERBOSITY_TERSE = 0, VERBOSITY_VERBOSE = 2 }; /* among the words of log_error_verbosity */
+
+static const char *running_command(const Session *s)
+{
+    const Portal *p = s->own->portals.running;
+    return p != NULL && p->statement->tree != NULL ? tree_command(s, p->statement->tree) : NULL;
+}
+
+/* Adds what only the session's own thread may read. An error has ended its statement and transaction already. */
+static void describe_work(Session *s, const LogRecord *record, LogClient *c)
+{
+    const StatementLog *l = &s->own->log;
+    const bool is_error = record->level == LOG_ERROR || record->level == LOG_FATAL;
+    const bool has_failed = is_error && s->error.status != ST_OK;
+    const char *command = has_failed ? l->failed_command : running_command(s);
+    c->command = command != NULL ? command : s->own->block.begun && !has_failed ? "idle in transaction" : "idle";
+    c->txn = has_failed ? l->failed_txn : s->txn != NULL ? txn_id(s->txn).v : 0;
+    if (s->txn != NULL) {
+        const LockOwner *owner = txn_lock_owner(s->txn);
+        c->lock_owner = owner->serial;
+        c->virtual_txn = atomic_load(&owner->virtual_txn);
+    }
+}
+
+/* The session's sink. Its settings and its application name do not change while its parallel workers run. */
+static void log_with_client(void *arg, const LogRecord *record)
+{
+    Session *s = arg;
+    SessionPrivate *own = s->own;
+    if (!log_is_postgres(s->engine->log)) {
+        log_forward(s->engine->log, record);
+        return;
+    }
+    const bool is_internal = own->options.internal;
+    LogClient client = {.host = is_internal ? NULL : own->options.client_address,
+                        .port = own->options.client_port,
+                        .local_host =
+                            is_internal || own->options.server_address != NULL ? own->options.server_address : "",
+                        .application = own->activity.application,
+                        .backend_type = is_internal ? "background worker" : "client backend",
+                        .start_us = own->activity.backend_start_us + EPOCH_2000_US,
+                        .line_number = atomic_fetch_add(&own->log.n_lines, 1) + 1,
+                        .query_id = atomic_load(&own->stats.query_id),
+                        .is_verbose = setting_i64(s->settings, SETTING_log_error_verbosity) == VERBOSITY_VERBOSE};
+    LogRecord described = *record;
+    described.client = &client;
+    if (!record->is_from_any_thread) {
+        describe_work(s, record, &client);
+    }
+    if (record->wants_statement &&
+        setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= record->level) {
+        described.statement = (Str){own->activity.query, utf8_complete(own->activity.query, own->activity.query_len)};
+    }
+    log_forward(s->engine->log, &described);
+}
 
 void statement_log_init(Session *s)
 {
-    const Engine *e = s->engine;
     SessionPrivate *own = s->own;
-    if (e->log != NULL) {
-        own->log.server = (Log){.format = e->log->format,
-                                .write_line = e->log->write_line,
-                                .sink = e->log->sink,
-                                .now_us = e->log->now_us,
-                                .clock = e->log->clock};
-    }
+    log_relay(&own->log.server, &own->log.sink, s->engine->log, log_with_client, s);
     own->log.source = (LogSource){s->pid, own->options.user, own->options.database};
     own->log.server.source = &own->log.source;
 }
@@ -50,13 +96,16 @@ static void log_temp_file(void *arg, const char *path, uint64_t size_bytes)
 {
     Session *s = arg;
     SessionPrivate *own = s->own;
-    char text[QUERY_TEXT_BYTES];
+    char text[QUERY_TEXT_BYTES], message[128];
     spin_lock(&own->activity_lock);
     const uint32_t len = own->log.names_statement ? own->activity.query_len : 0;
     memcpy(text, own->activity.query, len);
     spin_unlock(&own->activity_lock);
-    log_line(session_log(s), LOG_ASKED, "temporary file: path \"%s\", size %llu%s%.*s", path,
-             (unsigned long long)size_bytes, len > 0 ? " STATEMENT: " : "", (int)len, text);
+    (void)snprintf(message, sizeof message, "temporary file: path \"%s\", size %llu", path,
+                   (unsigned long long)size_bytes);
+    const LogRecord record = {
+        .level = LOG_ASKED, .message = message, .statement = {text, len}, .is_from_any_thread = true};
+    log_write(session_log(s), &record);
 }
 
 /* ---- settings ---- */
@@ -99,22 +148,39 @@ bool statement_is_sampled(const Session *s, double rate)
     return is_sampled(s, s->facts.statement_us, rate);
 }
 
+/* PostgreSQL's formats tell a portal of the extended protocol from a simple query, and name it. */
+static void put_label(const Session *s, const Portal *p, StrBuf *out)
+{
+    if (p == NULL || p == s->own->simple.portal || !log_is_postgres(s->engine->log)) {
+        strbuf_puts(out, "statement: ");
+        return;
+    }
+    const Prepared *prepared = p->statement->prepared;
+    const char *portal = p->named.name != NULL ? p->named.name : "";
+    strbuf_printf(out, "execute %s%s%s: ", prepared != NULL ? prepared->name : "<unnamed>",
+                  portal[0] != '\0' ? "/" : "", portal);
+}
+
 static void log_with_statement(Session *s, const Portal *p, const char *prefix)
 {
-    StrBuf line;
+    StrBuf line, parameters;
     strbuf_init(&line, &s->budget);
-    strbuf_printf(&line, "%sstatement: ", prefix);
+    strbuf_init(&parameters, &s->budget);
+    strbuf_puts(&line, prefix);
+    put_label(s, p, &line);
     put_running_text(s, p, &line);
     if (statement_log_shows_parameters(s)) {
-        put_parameters(s, p, " DETAIL: parameters: ", setting_i64(s->settings, SETTING_log_parameter_max_length),
-                       &line);
+        put_parameters(s, p, "parameters: ", setting_i64(s->settings, SETTING_log_parameter_max_length), &parameters);
     }
-    if (line.failed) {
+    if (line.failed || parameters.failed) {
         const struct Activity *a = &s->own->activity;
         log_line(session_log(s), LOG_ASKED, "%sstatement: %.*s", prefix, (int)a->query_len, a->query);
     } else {
-        log_long_line(session_log(s), LOG_ASKED, line.p, &s->budget);
+        const char *detail = parameters.len > 0 ? parameters.p : NULL;
+        log_write(session_log(s),
+                  &(LogRecord){.level = LOG_ASKED, .message = line.p, .detail = detail, .budget = &s->budget});
     }
+    strbuf_done(&parameters);
     strbuf_done(&line);
 }
 
@@ -131,7 +197,9 @@ static LogStatement class_of(const Session *s, const AstNode *tree)
 
 void session_log_statement(Session *s, const AstNode *tree, const Portal *p)
 {
+    s->own->log.announced = NULL;
     if (tree != NULL && class_of(s, tree) <= s->own->log.statements) {
+        s->own->log.announced = p;
         log_with_statement(s, p, "");
     }
 }
@@ -147,14 +215,18 @@ void session_log_duration(Session *s, const Portal *p)
     const SessionSettings *v = s->settings;
     const int64_t us = os_wall_us() - EPOCH_2000_US - s->facts.statement_us;
     const long long ms = us / 1000;
-    if (has_taken(s, us, SETTING_log_min_duration_statement) ||
+    const bool is_selected =
+        has_taken(s, us, SETTING_log_min_duration_statement) ||
         (has_taken(s, us, SETTING_log_min_duration_sample) &&
          statement_is_sampled(s, setting_real(v, SETTING_log_statement_sample_rate))) ||
-        is_sampled(s, s->facts.transaction_us, setting_real(v, SETTING_log_transaction_sample_rate))) {
+        is_sampled(s, s->facts.transaction_us, setting_real(v, SETTING_log_transaction_sample_rate));
+    const bool was_announced = s->own->log.statements != LOG_STATEMENT_NONE && s->own->log.announced == p;
+    /* PostgreSQL's formats have a statement once, so that analyzers do not count it twice. */
+    if (is_selected && !(log_is_postgres(s->engine->log) && was_announced)) {
         char prefix[64];
         (void)snprintf(prefix, sizeof prefix, "duration: %lld.%03d ms  ", ms, (int)(us % 1000));
         log_with_statement(s, p, prefix);
-    } else if (setting_on(v, SETTING_log_duration)) {
+    } else if (is_selected || setting_on(v, SETTING_log_duration)) {
         log_line(session_log(s), LOG_ASKED, "duration: %lld.%03d ms", ms, (int)(us % 1000));
     }
 }
@@ -166,12 +238,31 @@ static void hide_in_place(char *text)
     text[hide_tokens(text, hide_connection_secrets(text, strlen(text), TEXT_IS_PLAIN))] = '\0';
 }
 
-void session_log_message(Session *s, LogLevel level, const char *message)
+/* Copies what the log may show of an error or a notice, which can quote any value. */
+static void copy_shown(const Session *s, const Error *err, Error *out_shown)
 {
-    char shown[ERROR_TEXT_BYTES];
-    (void)snprintf(shown, sizeof shown, "%s", message);
-    hide_in_place(shown);
-    log_line(session_log(s), level, "%s", shown);
+    err_copy(out_shown, err);
+    if (is_terse(s)) {
+        out_shown->detail = out_shown->hint = out_shown->context = NULL;
+    }
+    for (size_t at = 0, len = 0; at < out_shown->used; at += len + 1) {
+        len = strlen(out_shown->text + at);
+        hide_in_place(out_shown->text + at);
+    }
+}
+
+/* The formats text and json have only the message. */
+void session_log_notice(Session *s, LogLevel level, const Error *notice)
+{
+    Error shown;
+    copy_shown(s, notice, &shown);
+    LogRecord record = log_record_of_error(level, &shown);
+    record.wants_statement = true;
+    if (log_is_postgres(s->engine->log)) {
+        log_write(session_log(s), &record);
+    } else {
+        log_line(session_log(s), level, "%s", record.message);
+    }
 }
 
 void portal_add_error_parameters(Session *s, const Portal *p)
@@ -192,6 +283,12 @@ void portal_add_error_parameters(Session *s, const Portal *p)
     strbuf_done(&list);
 }
 
+void statement_log_note_failure(Session *s)
+{
+    s->own->log.failed_command = NULL; /* a portal that has failed sets it afterwards */
+    s->own->log.failed_txn = s->txn != NULL ? txn_id(s->txn).v : 0;
+}
+
 void session_log_error(Session *s)
 {
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
@@ -199,16 +296,13 @@ void session_log_error(Session *s)
         return; /* the guard has logged it */
     }
     Error shown;
-    err_copy(&shown, &s->error);
-    if (is_terse(s)) {
-        shown.detail = shown.hint = shown.context = NULL;
-    }
-    for (size_t at = 0, len = 0; at < shown.used; at += len + 1) { /* an error may quote any value */
-        len = strlen(shown.text + at);
-        hide_in_place(shown.text + at);
-    }
-    log_error(session_log(s), LOG_ERROR, &shown, NULL);
-    if (setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= LOG_ERROR && a->query_len > 0) {
-        log_line(session_log(s), LOG_ERROR, "STATEMENT: %.*s", (int)a->query_len, a->query);
+    copy_shown(s, &s->error, &shown);
+    s->own->log.has_logged_end = session_ends_with(shown.status);
+    LogRecord record = log_record_of_error(s->own->log.has_logged_end ? LOG_FATAL : LOG_ERROR, &shown);
+    record.wants_statement = true;
+    log_write(session_log(s), &record);
+    if (!log_is_postgres(s->engine->log) && a->query_len > 0 &&
+        setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= record.level) {
+        log_line(session_log(s), record.level, "STATEMENT: %.*s", (int)a->query_len, a->query);
     }
 }

@@ -7,7 +7,7 @@
 #ifndef RDB_SESSION_LOG_STATEMENT_LOG_H
 #define RDB_SESSION_LOG_STATEMENT_LOG_H
 
-#include "base/observe/log.h"
+#include "base/observe/log_record.h"
 #include "parse/ast.h"
 #include "session/session.h"
 
@@ -15,8 +15,14 @@
 typedef enum LogStatement { LOG_STATEMENT_NONE, LOG_STATEMENT_DDL, LOG_STATEMENT_MOD, LOG_STATEMENT_ALL } LogStatement;
 
 typedef struct StatementLog {
-    Log server; /* the engine's, with the session's own log_min_messages */
+    Log server;         /* the engine's, with the session's own log_min_messages */
+    LogRecordSink sink; /* of `server`: it adds what PostgreSQL's formats tell of the session */
     LogSource source;
+    _Atomic uint64_t n_lines;
+    const Portal *announced;    /* log_statement has logged its start; it is only compared */
+    const char *failed_command; /* of the call that has failed last; NULL = it ran no statement */
+    uint64_t failed_txn;        /* its transaction, which has been rolled back since */
+    bool has_logged_end;        /* as FATAL */
     LogStatement statements;
     bool logs_durations; /* any of the settings that log a statement at its end is on */
     bool explains;       /* auto_explain is on */
@@ -42,8 +48,11 @@ void session_log_statement(Session *s, const AstNode *tree, const Portal *p);
  */
 void session_log_duration(Session *s, const Portal *p);
 
-/* Logs a message whose text a user has chosen, with passwords hidden. */
-void session_log_message(Session *s, LogLevel level, const char *message);
+/* Logs a notice whose text a user has chosen, with passwords hidden. */
+void session_log_notice(Session *s, LogLevel level, const Error *notice);
+
+/* Remembers the command and the transaction of a call that has failed, for session_log_error. */
+void statement_log_note_failure(Session *s);
 
 /* Adds the failed portal's parameter values to the CONTEXT of the error, as log_parameter_max_length_on_error asks. */
 void portal_add_error_parameters(Session *s, const Portal *p);

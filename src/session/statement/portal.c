@@ -969,8 +969,12 @@ static Status leave(Session *s, Portal *p, Status st)
         p->broken = true;
         end_execution(p);
         portal_add_error_parameters(s, p);
+        const char *command = p->statement->tree != NULL ? tree_command(s, p->statement->tree) : NULL;
+        st = session_leave(s, st); /* it may free the portal */
+        s->own->log.failed_command = command;
+        return st;
     }
-    return session_leave(s, st);
+    return ST_OK;
 }
 
 static void enter(Session *s, Portal *p)

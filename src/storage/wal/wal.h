@@ -130,6 +130,7 @@ typedef struct Wal {
     Mutex prepare_mutex;
     uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
     _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; changes under prepare_mutex */
+    _Atomic uint64_t segments_added, segments_removed, segments_recycled; /* they change under prepare_mutex */
     uint64_t recycle_from; /* segments below this number are removed, not recycled; guarded by prepare_mutex */
     int64_t full_until_us; /* the disk was full: not tried again before; guarded by prepare_mutex */
 } Wal;

@@ -1,0 +1,31 @@
+/*
+ * sysinfo/directory.h: what the functions about this node's files share. Private.
+ */
+#ifndef RDB_SYSINFO_DIRECTORY_H
+#define RDB_SYSINFO_DIRECTORY_H
+
+#include "sysinfo/sysinfo_int.h"
+
+extern const SysList sys_control_list, sys_log_files_list;
+
+typedef struct SysFile {
+    int64_t bytes;
+    int64_t modified_us; /* a timestamp, in whole seconds */
+} SysFile;
+
+/* Returns false unless `name` is a regular file in the directory. */
+bool sys_file_facts(const char *directory, const char *name, SysFile *out_file);
+
+/* Begins a function that PUBLIC may not call. Fails with 42501 without the privilege. */
+STATUS sys_begin_restricted(FnCtx *fx, SysRow *out_row);
+
+/* Adds a row of name, size and time for each regular file of the directory, which may be missing, but hidden ones. */
+STATUS sys_list_files(SysRow *r, SrfState *state, const char *directory);
+
+/* Gives the path that a text names, in cx->arena. A relative one begins at the data directory. */
+STATUS sys_resolve_path(SysRow *r, Str text, const char **out_path);
+
+/* Gives the path of log_directory, in cx->arena. Fails with 42501 unless the role may see that setting. */
+STATUS sys_log_directory(SysRow *r, const char **out_path);
+
+#endif
