@@ -19,6 +19,7 @@
 #include "session/cluster/carry.h"
 #include "session/log/server_log.h"
 #include "settings/value.h"
+#include "tls/certificate_fields.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
 enum { HELD_POLL_US = 50 * 1000 };
@@ -217,6 +218,7 @@ static Status open_session(Connection *c, Str carried)
         .server_address = by_tcp ? local_host : NULL,
         .server_port = local.port,
         .tls = l->from.client.encrypted ? &l->from.client.tls : NULL,
+        .certificate = c->tls != NULL && c->relayed == NULL ? tls_peer_certificate(c->tls, &c->scratch->arena) : (Str){0},
         .origin = l->attempt.who.origin,
         .carried = carried,
         .owner = c,

@@ -65,6 +65,7 @@ storage_sources = files(
   'op.c',
   'page.c',
   'pool/damage.c',
+  'pool/inspect.c',
   'pool/page_stream.c',
   'pool/pool_size.c',
   'pool/read_together.c',

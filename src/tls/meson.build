@@ -1,5 +1,6 @@
 tls_deps = [dependency('libssl'), dependency('libcrypto')]
 tls_sources = files(
+  'certificate_fields.c',
   'tls.c',
   'tls_certificate.c',
   'tls_context.c',

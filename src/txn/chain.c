@@ -9,6 +9,7 @@
 #include "base/testing/planted.h"
 #include "base/try.h"
 #include "txn/carry.h"
+#include "txn/row_holders.h"
 
 static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, WriterEnd *out)
 {
@@ -354,6 +355,38 @@ Status chain_holder(Ctx *cx, TxnSystem *ts, UndoPtr record, TxnId *out_holder)
         TRY(chain_commit_ts(cx, ts, &header, r->header, &commit_ts, &lsn));
     }
     *out_holder = commit_ts == 0 ? (TxnId){r->txn} : TXN_NONE;
+    return ST_OK;
+}
+
+static Status add_holder(Ctx *cx, TxnSystem *ts, UndoPtr record, RowHolder holder, RowHolders *io_holders)
+{
+    TRY(chain_holder(cx, ts, record, &holder.txn));
+    return holder.txn.v == 0 || VEC_PUSH(io_holders, holder) ? ST_OK : ctx_nomem(cx, sizeof holder);
+}
+
+Status chain_holders(Ctx *cx, Txn *t, const BufFrame *f, Tid tid, RowHolders *io_holders)
+{
+    const PageVersions *v = page_versions(f);
+    const CarriedLock *locks = NULL;
+    UndoReader reader;
+    for (size_t i = carried_at(v, tid_slot(tid), &locks); i-- > 0;) {
+        TRY(add_holder(cx, t->ts, locks[i].record, (RowHolder){.tid = tid, .strength = TXN_KEY_SHARE}, io_holders));
+    }
+    for (UndoPtr ptr = versions_head(v, tid_slot(tid)); ptr != 0;) {
+        const UndoRec *r = NULL;
+        const size_t before = io_holders->n;
+        TRY(undo_head(cx, &t->ts->undo, &reader, ptr, &r));
+        if (r == NULL || r->type == UNDO_INSERT) {
+            break;
+        }
+        const RowHolder holder = {.tid = tid, .strength = strength_of(r), .has_changed = r->type != UNDO_LOCK};
+        TRY(add_holder(cx, t->ts, ptr, holder, io_holders));
+        const bool has_ended = io_holders->n == before && !undo_has(r, UNDO_DEAD);
+        if (holder.has_changed && has_ended && !undo_has(r, UNDO_LOCKS_BELOW)) { /* nothing below it is in force */
+            break;
+        }
+        ptr = atomic_load_explicit(&r->prev_row, memory_order_acquire); /* acquire: as in check_records */
+    }
     return ST_OK;
 }
 

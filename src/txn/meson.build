@@ -12,6 +12,7 @@ txn_sources = files(
   'give_up.c',
   'freeze/freeze.c',
   'freeze/freeze_extent.c',
+  'row_holders.c',
   'shrink/row_page.c',
   'shrink/shrink.c',
   'horizon.c',

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "types/extensions/added_srfs.h"
 #include "types/extensions/extension.h"
 #include "types/func.h"
 #include "types/io_functions.h"
@@ -603,12 +604,13 @@ void registry_done(Registry *r)
 
 void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n)
 {
+    if (n > 0 && oid_is_of_extension(defs[0].fn)) { /* an extension's table takes one place */
+        ASSERT(r->n_extension_srfs < ARRAY_LEN(r->extension_srfs));
+        ASSERT(n == extension_added_srf_count(extension_of(defs[0].fn)));
+        r->extension_srfs[r->n_extension_srfs++] = defs;
+        return;
+    }
     for (uint32_t i = 0; i < n; i++) {
-        if (oid_is_of_extension(defs[i].fn)) {
-            ASSERT(r->n_extension_srfs < ARRAY_LEN(r->extension_srfs));
-            r->extension_srfs[r->n_extension_srfs++] = &defs[i];
-            continue;
-        }
         const FnRow *row = fn_by_oid(defs[i].fn);
         ASSERT(row != NULL);
         r->fn_srfs[row - fn_rows] = &defs[i];

@@ -8,6 +8,7 @@
 #include "types/datetime/datetime_fn.h"
 #include "types/datetime/infinity.h"
 #include "types/datetime/timezone.h"
+#include "types/extensions/added_srfs.h"
 #include "types/extensions/extension.h"
 #include "types/json/sql_json.h"
 #include "types/kernels.h"
@@ -460,13 +461,27 @@ uint32_t srf_columns(const FnCall *call, ValueType *out_types, Str *out_names, u
     return n;
 }
 
-const SrfDef *srf_find(const Registry *r, Oid fn)
+/* Returns what a module above has registered for a function of an extension, or NULL. */
+static const SrfDef *added_to_extension(const Registry *r, Oid fn)
 {
     const Extension *x = oid_is_of_extension(fn) ? extension_of(fn) : NULL;
     for (uint32_t i = 0; x != NULL && i < r->n_extension_srfs; i++) {
-        if (r->extension_srfs[i]->fn == fn) {
-            return r->extension_srfs[i];
+        const SrfDef *defs = r->extension_srfs[i];
+        for (uint32_t k = extension_of(defs->fn) == x ? extension_added_srf_count(x) : 0; k-- > 0;) {
+            if (defs[k].fn == fn) {
+                return &defs[k];
+            }
         }
+    }
+    return NULL;
+}
+
+const SrfDef *srf_find(const Registry *r, Oid fn)
+{
+    const Extension *x = oid_is_of_extension(fn) ? extension_of(fn) : NULL;
+    const SrfDef *added = added_to_extension(r, fn);
+    if (added != NULL) {
+        return added;
     }
     const FnRow *row = x == NULL ? fn_by_oid(fn) : NULL;
     if (row != NULL && r->fn_srfs[row - fn_rows] != NULL) {
@@ -502,10 +517,8 @@ bool srf_is_added(const Registry *r, const FnRow *fn)
 {
     const SrfDef *def = srf_of_kernel(r, fn);
     const FnRow *row = def != NULL ? fn_by_oid(def->fn) : NULL;
-    for (uint32_t i = 0; i < r->n_extension_srfs; i++) {
-        if (r->extension_srfs[i] == def) {
-            return true;
-        }
+    if (def != NULL && added_to_extension(r, def->fn) == def) {
+        return true;
     }
     return row != NULL && def->fn < OID_FIRST_NORMAL && r->fn_srfs[row - fn_rows] == def;
 }

@@ -66,6 +66,7 @@ wire_scripts = [
   'test_partitions',
   'test_log',
   'test_log_formats',
+  'test_inspection',
   'test_logical',
   'test_login',
   'test_long_values',
