@@ -13,6 +13,7 @@
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 #   tools/install-deps.sh applications  and what the applications of `make clients` need
 #   tools/install-deps.sh spatial       and PostGIS, and the spatial programs of `make clients`
+#   tools/install-deps.sh operators     and the tools of operators that `make clients` runs
 #   tools/install-deps.sh bench-apps    and what the programs of `make bench-apps` need
 # Without root it names what is missing and the command that installs it. On other systems it names what a build lacks.
 # With --list after the group, it prints the names of its installed Debian packages instead.
@@ -103,9 +104,11 @@ bench) wanted="$build_packages $test_packages $oracle_packages $console_packages
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 spatial) wanted="$build_packages $oracle_packages postgresql-15-postgis-3 postgis gdal-bin osm2pgsql python3-asgiref
     python3-sqlparse python3-geoalchemy2 python3-geopandas" ;;
+operators) wanted="$build_packages $oracle_packages pgbadger pg-activity check-postgres ansible odbc-postgresql libodbc2
+    libtext-csv-xs-perl libjson-xs-perl python3-psycopg python3-psycopg2" ;;
 bench-apps) wanted="$build_packages $console_packages $measured_program_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | spatial | bench-apps]" >&2
+    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | spatial | operators | bench-apps]" >&2
     exit 2
     ;;
 esac

@@ -1,9 +1,9 @@
 # Real clients and applications. The top Makefile includes this file.
 
-.PHONY: clients clients-drivers clients-applications clients-storage clients-packages clients-spatial
+.PHONY: clients clients-drivers clients-applications clients-storage clients-packages clients-spatial clients-operators
 
 CLIENT_STEPS := $(RELEASES:%=upgrade-from-%) clients-drivers clients-applications clients-storage clients-packages \
-    clients-spatial
+    clients-spatial clients-operators
 clients: $(CLIENT_STEPS)
 
 $(CLIENT_STEPS): plugin deps-test deps-oracle
@@ -31,6 +31,10 @@ clients-spatial:
 	@tools/install-deps.sh spatial
 	tools/oracle.sh tests/clients/spatial/calls.py $(BUILD)/rustdb
 	tests/clients/spatial/programs.py $(BUILD)/rustdb $(BUILD)/applications
+
+clients-operators:
+	@tools/install-deps.sh operators
+	tests/clients/operators/run.py $(BUILD)/rustdb
 
 clients-storage:
 	$(NINJA) -C $(BUILD) library tests/s3_test_service
