@@ -10,7 +10,8 @@
 /* Returns whether the OID is that of a built-in object newer than PostgreSQL 15, which a user's object may shadow. */
 static inline bool builtin_gives_way(Oid oid)
 {
-    return oid >= OID_FIRST_NEWER && oid < OID_FIRST_NORMAL;
+    enum { FIRST_OF_FORMAT_7 = 15800 }; /* Its range lies just below OID_FIRST_NEWER. */
+    return oid >= FIRST_OF_FORMAT_7 && oid < OID_FIRST_NORMAL;
 }
 
 #endif

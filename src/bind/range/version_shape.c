@@ -236,6 +236,12 @@ static const ColumnChange CHANGES[] = {
     {16, "pg_subscription", "suborigin", "subpublications", NULL,
      "CASE rustdb_subscription_option(oid, true) WHEN true THEN 'none' WHEN false THEN 'any' END"},
     CONSTANT(17, "pg_subscription", "subfailover", "subrunasowner", "oid", "false"),
+
+    RETYPE(18, "table_constraints", "enforced", "initially_deferred",
+           "CASE WHEN (constraint_schema::text, table_name::text, constraint_name::text) IN"
+           " (SELECT n.nspname::text, r.relname::text, k.conname::text FROM pg_catalog.pg_constraint k"
+           " JOIN pg_catalog.pg_class r ON r.oid = k.conrelid JOIN pg_catalog.pg_namespace n ON n.oid = r.relnamespace"
+           " WHERE k.conppeqop IS NOT NULL) THEN 'NO' ELSE enforced END::varchar(3)"),
 };
 /* clang-format on */
 

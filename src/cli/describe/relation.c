@@ -97,7 +97,7 @@ static const char *const FOOTERS[] = {
        INDEX_ROWS " WHERE indexrelid = $1"),
 
     IF(HAS_INDEXES,
-       "SELECT @concat('    \"', relname, '\" ', CASE contype WHEN 'x' THEN @pg_get_constraintdef(k.oid, true)"
+       "SELECT @concat('    \"', relname, '\" ', CASE WHEN indisexclusion THEN @pg_get_constraintdef(k.oid, true)"
        " ELSE @concat(coalesce(" WORD("contype", "pu", "PRIMARY KEY,UNIQUE CONSTRAINT") ", "
        WHEN("indisprimary", "PRIMARY KEY") ", " WHEN("indisunique", "UNIQUE") ") || ', ', "
        AFTER(" USING ", "@pg_get_indexdef(indexrelid, 0, true)") ", " WHEN("condeferrable", " DEFERRABLE") ", "

@@ -338,6 +338,26 @@ Status maintain_purge(Ddl *d, bool to_the_end)
     return st;
 }
 
+/* From version 18 on, the children of a table that is named without ONLY are maintained too. */
+static Status maintain_children(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
+{
+    Ddl *d = m->d;
+    DdlTables tables;
+    TRY(ddl_subtree(d, rel, LOCK_ACCESS_SHARE, &tables));
+    for (uint32_t i = 1; i < tables.n; i++) {
+        const CatRelation *child = tables.v[i];
+        bool skips = !may_maintain(d, child, m->vacuum ? "vacuum" : "analyze");
+        if (!skips) {
+            TRY(try_lock(m, child->oid, child->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips));
+        }
+        if (!skips) {
+            TRY(ddl_open_oid(d, child->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &child));
+            TRY(maintain_table(m, child, columns));
+        }
+    }
+    return ST_OK;
+}
+
 static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
 {
     Ddl *d = m->d;
@@ -357,6 +377,10 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
         if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
             TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, r->relation->inherit)
                                           : maintain_table(m, rel, &r->columns));
+            if (rel->partitioning == NULL && rel->n_children > 0 && r->relation->inherit &&
+                d->s->facts.postgres_version >= 18) {
+                TRY(maintain_children(m, rel, &r->columns));
+            }
         }
     }
     return ST_OK;

@@ -16,7 +16,7 @@ static Status check_key(Ddl *d, const CatRelation *rel, const AstConstraint *c, 
     const CatColumn *period = &rel->columns[x->columns[x->n_keys - 1].attnum - 1];
     const char kind = type_by_oid(period->value_type.oid)->kind;
     if (kind != 'r' && kind != 'm') {
-        return ddl_fail(d, c->node.location, ST_DATATYPE_MISMATCH,
+        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH,
                         "column \"%s\" in WITHOUT OVERLAPS is not a range or multirange type", period->name);
     }
     if (x->n_keys < 2) {
