@@ -31,7 +31,8 @@ EXPRESSIONS = """
     @a ilike @b; @a ~ '^[[:alpha:]]'; regexp_replace(@a, '..', @b); convert_to(@a, 'UTF8'); convert_to(@a, 'SQL_ASCII');
     convert_from(@a::bytea, 'SQL_ASCII'); convert_from(@a::bytea, 'UTF8'); convert_from(convert_to(@a, 'UTF8'), 'UTF8');
     textsend(@a); chr(ascii(@a)); quote_literal(@a); to_jsonb(@a); to_json(array[@a]); to_json(@a) #>> '{}'; row(@a, 1);
-    digest(@a, 'sha1'); hmac(@a, @b, 'md5'); crypt(@a, '$1$salt'); uuid_generate_v5(uuid_ns_url(), @a);
+    to_tsvector('simple', @a); digest(@a, 'sha1');
+    hmac(@a, @b, 'md5'); crypt(@a, '$1$salt'); uuid_generate_v5(uuid_ns_url(), @a);
     pgp_sym_decrypt(pgp_sym_encrypt(@a, @b, 's2k-mode=1'), @b);
     pgp_sym_decrypt_bytea(pgp_sym_encrypt(@a, 'k', 's2k-mode=1'), 'k')"""
 STATEMENTS = r"""
@@ -215,6 +216,9 @@ def lacking_characters_are_refused_on_every_way_in():
         fails(c, sql, "22P05")
     assert cells(c, r"""select '"\u00e9"'::jsonb, '["\u00e9"]'::json ->> 0""") == [['"é"', "é"]]
     fails(ours.connect(database="sql_ascii"), r"""select '"\u00e9"'::jsonb""", "22P05")
+    fails(c, r"""select json_strip_nulls('["\u0416"]')""", "22P05")
+    assert cells(ours.connect(database="sql_ascii"), """create extension unaccent;
+        select unaccent('é'), json_serialize('"é"' returning bytea)""") == [["é", r"\x22c3a922"]]
     imported = subprocess.run([PROGRAM, "import", csv, "--table", "two", "-d", address("latin1")], capture_output=True,
                               text=True, check=False)
     assert imported.returncode != 0 and "has no equivalent" in imported.stderr + imported.stdout, imported

@@ -451,12 +451,11 @@ Status json_member(Ctx *cx, Str text, const Str *name, int64_t index, Str *out)
     return st == ST_OK && w.failed ? ctx_nomem(cx, text.len) : st;
 }
 
-/* Checks the Unicode escapes of a string token against the database's encoding. */
-static Status check_escapes(const FnCtx *fx, Str token)
+Status json_check_escapes(const FnCtx *fx, Str text)
 {
-    for (size_t i = 1; i + 1 < token.len; i++) {
-        if (token.p[i] == '\\' && token.p[++i] == 'u') {
-            TRY(json_check_escape(fx, hex4(token.p + i + 1)));
+    for (size_t i = 1; fn_encoding(fx) != NULL && i + 1 < text.len; i++) {
+        if (text.p[i] == '\\' && text.p[++i] == 'u') {
+            TRY(json_check_escape(fx, hex4(text.p + i + 1)));
         }
     }
     return ST_OK;
@@ -472,9 +471,7 @@ Status json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, 
     if (!as_text || value.p[0] != '"') {
         return heap_str(heap, value.p, value.len, out) ? ST_OK : ctx_nomem(fx->cx, value.len);
     }
-    if (UNLIKELY(fn_encoding(fx) != NULL)) {
-        TRY(check_escapes(fx, value));
-    }
+    TRY(json_check_escapes(fx, value));
     strbuf_init(&sb, fx->cx->budget);
     unescape(value, &sb);
     Status st = ST_OK;

@@ -29,6 +29,8 @@ STATUS json_members(Ctx *cx, Str text, JsonEach *each, void *arg);
 STATUS json_member(Ctx *cx, Str text, const Str *name, int64_t index, Str *out);
 /* 22P02 if a string of checked JSON has half of a surrogate pair, which no text can hold. */
 STATUS json_check_surrogates(Ctx *cx, Str token);
+/* Fails with 22P05 if valid JSON has a Unicode escape for a character that the database's encoding lacks. */
+STATUS json_check_escapes(const FnCtx *fx, Str text);
 /* A value as json, or as text: strings without quotes, null as NULL. p NULL is NULL. */
 STATUS json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, bool *out_null);
 

@@ -10,6 +10,7 @@
 #include "types/json/json.h"
 #include "types/json/sql_json.h"
 #include "types/jsonb/jsonb.h"
+#include "types/text/database_bytes.h"
 #include "types/text/text_format.h"
 
 /* ---- unique keys ---- */
@@ -265,8 +266,12 @@ static Status serialize(FnCtx *fx, const Vector *const *args, uint32_t row, Str 
 {
     StrView *value = ARENA_NEW(fx->arena, StrView);
     *out = vec_is_null(args[0], row) ? (Str){0} : jsonb_arg(args, 0, row);
-    if (out->p == NULL || fx->call->result.oid == OID_BYTEA) {
+    if (out->p == NULL) {
         return ST_OK;
+    }
+    if (fx->call->result.oid == OID_BYTEA) { /* It is UTF-8, for which the bytes of SQL_ASCII are taken. */
+        const bool has_bytes = byte_encoding_id(fn_encoding(fx)) == ENC_SQL_ASCII;
+        return text_to_database_bytes(fx->cx, has_bytes ? fn_encoding(fx) : NULL, fx->arena, out);
     }
     TRY(value != NULL ? type_in(fx, &fx->call->args[1], *out, fx->arena, value) : ctx_nomem(fx->cx, sizeof *value));
     *out = strview_str(value);

@@ -165,6 +165,7 @@ KERNEL_FN(k_strip_nulls)
 {
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
+        FAIL_IF(json_check_escapes(fx, strview_str(vec_at(args[0], row))));
         StrBuf sb;
         strbuf_init(&sb, fx->cx->budget);
         const bool in_arrays = fx->call->nargs > 1 && *(const uint8_t *)vec_at(args[1], row) != 0;

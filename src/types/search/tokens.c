@@ -202,8 +202,11 @@ static unsigned classes_at(const TsTokenizer *t, uint32_t at)
 {
     const unsigned classes = at < t->text.len ? classes_of(t->text.p[at]) : END;
     unsigned bytes = 0;
-    if (classes != FOREIGN || !collator_knows_unicode(fn_locale(t->fx))) {
+    if (classes != FOREIGN) {
         return classes;
+    }
+    if (!collator_knows_unicode(fn_locale(t->fx))) { /* The locale C takes it for a letter only in UTF8. */
+        return collator_encoding(fn_locale(t->fx)) == NULL ? FOREIGN : OTHER;
     }
     while (at > 0 && U8_IS_TRAIL(t->text.p[at])) {
         at--;

@@ -8,6 +8,7 @@
 #include "types/extensions/declare.h"
 #include "types/extensions/letters.h"
 #include "types/extensions/row.h"
+#include "types/text/database_bytes.h"
 
 #define THIS EXTENSION_unaccent
 enum { OID_UNACCENT_TEMPLATE = EXTENSION_OID(THIS, BLOCK_DICTIONARIES, 0), OID_UNACCENT_DICTIONARY };
@@ -50,7 +51,11 @@ ROW_FN(unaccent)
     if (r->n_args == 2 && *(const Oid *)r->args[0] != OID_UNACCENT_DICTIONARY) {
         return err_set(r->cx->err, ST_FEATURE_NOT_SUPPORTED, "unaccent is supported only with the dictionary unaccent");
     }
-    return unaccent_text(r->cx, row_str(r, r->n_args - 1), &r->text);
+    const Str text = row_str(r, r->n_args - 1);
+    if (byte_encoding_id(fn_encoding(r->fx)) == ENC_SQL_ASCII) { /* Its bytes beyond ASCII are no letters. */
+        return row_give(r, text);
+    }
+    return unaccent_text(r->cx, text, &r->text);
 }
 
 KERNEL_LIST(unaccent_kernel_list, K("unaccent_dict", k_unaccent, FN_READS_CATALOG))
