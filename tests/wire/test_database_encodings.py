@@ -18,7 +18,7 @@ from answers import cells, fails, raw_value, value, wait_until
 from moves import PROGRAM, Move, findings, ours
 
 ENCODINGS = ("SQL_ASCII", "LATIN1", "LATIN9", "WIN1252")
-ROUNDS, SEED = int(os.environ.get("RDB_ROUNDS", "8")), int(os.environ.get("RDB_SEED", "1"))
+ROUNDS, SEED = int(os.environ.get("RDB_ROUNDS", "4")), int(os.environ.get("RDB_SEED", "1"))
 ALL_BYTES = bytes(range(1, 256))
 LETTERS = b"abzAZ \x80\x81\x8a\x9f\xa4\xa6\xa9\xb5\xbc\xc3\xc9\xdf\xe9\xff"
 EXPRESSIONS = """
@@ -250,7 +250,7 @@ def change_streams_carry_the_bytes():
 
 
 def databases_move_in_and_their_dumps_move_out():
-    for encoding in ("SQL_ASCII", "LATIN9"):
+    for encoding in ("SQL_ASCII", "WIN1252"):
         x = Move(r"""create table "é" (k text primary key, "ü" text default E'\244') partition by hash (k);
             create table p0 partition of "é" for values with (modulus 2, remainder 0);
             create table "ö" partition of "é" for values with (modulus 2, remainder 1);

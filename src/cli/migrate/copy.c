@@ -46,8 +46,8 @@ static Status copy_rows(Job *job, const SourceTable *t, size_t bytes_max, bool *
     StrBuf portion;
     TRY(endpoint_copy(&job->receiver,
                       sql_format(&job->receiver.arena,
-                                 t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN" : "COPY %s FROM STDIN", t->name,
-                                 t->stored)));
+                                 t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN%s" : "COPY %s%s FROM STDIN%s", t->name,
+                                 t->stored, table_copy_options(job->all->migration, &job->receiver.arena))));
     strbuf_init(&portion, &job->receiver.budget);
     const Status st = pass_rows(job, &portion, bytes_max, io_has_more);
     strbuf_done(&portion);
@@ -67,7 +67,7 @@ static Status replace_rows(Job *job, const SourceTable *t)
                 t->name, t->name));
         TRY(RUN(c, "%s ONLY %s %s", some.n > 0 || t->is_of_extension ? "DELETE FROM" : "TRUNCATE", t->name, t->filter));
     }
-    TRY(table_read(&job->sender, t, t->stored, true));
+    TRY(table_read(job->all->migration, &job->sender, t, t->stored, true));
     return copy_rows(job, t, SIZE_MAX, &(bool){true});
 }
 
@@ -109,7 +109,7 @@ static Status copy_and_discard(Job *job, SourceTable *t)
 {
     bool has_more = !t->is_of_extension;
     Status st = ST_OK;
-    TRY(has_more ? table_read(&job->sender, t, t->stored, true) : ST_OK);
+    TRY(has_more ? table_read(job->all->migration, &job->sender, t, t->stored, true) : ST_OK);
     while (has_more && st == ST_OK) {
         const ArenaMark mark = arena_mark(&job->receiver.arena);
         TRY(begin_writing(job));

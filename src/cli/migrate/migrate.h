@@ -475,8 +475,10 @@ STATUS tables_to_move(Migration *m, unsigned states, Tables *out_tables);
  * Fails if there is none.
  */
 STATUS tables_named(Migration *m, const char *name, ClientRows *out_names);
+/* Returns the options of each COPY of rows. If both databases have the same single-byte encoding, the rows keep it. */
+const char *table_copy_options(const Migration *m, Arena *arena);
 /* Begins a COPY TO of t->stored or t->compared. */
-STATUS table_read(Endpoint *c, const SourceTable *t, const char *columns, bool is_sender);
+STATUS table_read(const Migration *m, Endpoint *c, const SourceTable *t, const char *columns, bool is_sender);
 
 /* ---- start.c, way_back.c ---- */
 

@@ -131,15 +131,25 @@ Status tables_named(Migration *m, const char *name, ClientRows *out_names)
     return out_names->n > 0 ? ST_OK : err_set(&m->err, ST_WRONG_OBJECT_TYPE, "%s is no table that holds rows", name);
 }
 
-/* M8: the COPY of a table makes no plan. */
-Status table_read(Endpoint *c, const SourceTable *t, const char *columns, bool is_sender)
+/* WIN1252 has bytes that a client in UTF8 cannot be sent. */
+const char *table_copy_options(const Migration *m, Arena *arena)
 {
+    const Encoding encoding = m->source.encoding;
+    const bool is_shared = m->source.client != NULL && m->target.client != NULL && m->target.encoding == encoding;
+    return is_shared && byte_encoding(encoding) != NULL ? sql_format(arena, " (ENCODING %L)", encoding_name(encoding))
+                                                        : "";
+}
+
+/* M8: the COPY of a table makes no plan. */
+Status table_read(const Migration *m, Endpoint *c, const SourceTable *t, const char *columns, bool is_sender)
+{
+    const char *options = table_copy_options(m, &c->arena);
     if (t->plan_runs_code && t->filter[0] == '\0') {
-        return endpoint_copy(c,
-                             sql_format(&c->arena, columns[0] != '\0' ? "COPY %s (%s) TO STDOUT" : "COPY %s TO STDOUT",
-                                        t->name, columns));
+        return endpoint_copy(c, sql_format(&c->arena,
+                                           columns[0] != '\0' ? "COPY %s (%s) TO STDOUT%s" : "COPY %s%s TO STDOUT%s",
+                                           t->name, columns, options));
     }
-    return endpoint_copy(c, sql_format(&c->arena, "COPY (SELECT %s FROM ONLY %s %s) TO STDOUT",
+    return endpoint_copy(c, sql_format(&c->arena, "COPY (SELECT %s FROM ONLY %s %s) TO STDOUT%s",
                                        t->state == TABLE_JOBS && is_sender ? CRON_COLUMNS_SENT : columns, t->name,
-                                       t->filter));
+                                       t->filter, options));
 }

@@ -7,6 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/text/scrub.h"
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
 
@@ -62,6 +63,7 @@ static Status find_suspect(Comparison *x, Str key, uint64_t hash, Sum **out_sum)
         if (text == NULL || !u64map_put(&x->by_key, hash, at) || !VEC_PUSH(&x->suspects, (Suspect){.key = text})) {
             return err_set(&x->job->err, ST_OUT_OF_MEMORY, NULL);
         }
+        utf8_scrub(text, strlen(text)); /* The rows may be in a single-byte encoding. */
         for (char *tab = text; (tab = strchr(tab, '\t')) != NULL;) {
             *tab = ',';
         }
@@ -105,8 +107,8 @@ static Status read_both(Comparison *x)
 {
     Job *job = x->job;
     bool sender_is_done = false, receiver_is_done = false;
-    TRY(table_read(&job->sender, x->table, x->table->compared, true));
-    TRY(table_read(&job->receiver, x->table, x->table->compared, false));
+    TRY(table_read(job->all->migration, &job->sender, x->table, x->table->compared, true));
+    TRY(table_read(job->all->migration, &job->receiver, x->table, x->table->compared, false));
     while (!sender_is_done || !receiver_is_done) {
         TRY(take_turn(x, &job->sender, 1, &sender_is_done));
         TRY(take_turn(x, &job->receiver, -1, &receiver_is_done));

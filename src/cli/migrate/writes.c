@@ -34,10 +34,10 @@ static Status append_versions(Migration *m, const ClientRows *versions, StrBuf *
     return out->failed ? err_set(&m->err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 
-static Status append_digest(Endpoint *c, const SourceTable *t, StrBuf *out)
+static Status append_digest(const Migration *m, Endpoint *c, const SourceTable *t, StrBuf *out)
 {
     uint64_t sum = 0;
-    Status st = table_read(c, t, t->stored, false);
+    Status st = table_read(m, c, t, t->stored, false);
     for (Str row; st == ST_OK && (st = client_copy_next(c->client, -1, c->err, &row)) == ST_OK;) {
         sum += XXH3_64bits(row.p, row.len);
     }
@@ -53,7 +53,7 @@ static Status read_versions(Migration *m, const Tables *tables, StrBuf *out)
     ClientRows queries, versions, may;
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
         if (!t->is_followed && (m->is_back || t->plan_runs_code)) {
-            TRY(append_digest(c, t, out));
+            TRY(append_digest(m, c, t, out));
             digested = m->is_back ? digested : sql_format(&c->arena, "%s, %L::regclass", digested, t->name);
         }
     }

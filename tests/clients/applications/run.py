@@ -34,13 +34,11 @@ RAILS_DIFFERENCES = {  # classes or single tests
 # Patterns for the results of PostgreSQL that RustDB does not give (suites.py).
 SUITE_DIFFERENCES = {
     "pgtap": [
-        "^extension:",  # the script needs the extension isn
         "altered_enum",  # reorders labels by UPDATE pg_enum
         "opclasses_are",  # needs a DEFAULT operator class of its own
     ],
     "pg_partman": [],
     "asyncpg": [
-        "test_unhandled_type_fallback",  # needs the extension isn
         "test_unknown_type_text_fallback",  # needs a range of citext
         "test_introspection_retries_after_cache_bust",  # ParameterDescription names the base type of a domain
     ],
