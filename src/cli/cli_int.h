@@ -49,6 +49,7 @@ typedef struct ProgramLog {
     Log log;
     FILE *_Atomic file;
     const char *path; /* NULL = standard error */
+    bool is_for_new_directory; /* the server is about to initialise it */
     struct LogOutput *output; /* NULL until it is configured */
 } ProgramLog;
 

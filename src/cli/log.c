@@ -127,7 +127,7 @@ Status program_log_configure(ProgramLog *l, ServerSettings *s, Error *err)
     }
     atomic_store(&l->log.min_level, setting_log_level(server_setting(s, SETTING_log_min_messages).i));
     atomic_store(&l->file, f);
-    l->output = log_output_new(&l->log, s);
+    l->output = log_output_new(&l->log, s, l->is_for_new_directory);
     return l->output != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 

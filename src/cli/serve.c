@@ -561,6 +561,7 @@ int serve_main(int argc, char **argv)
         return EXIT_FAILED;
     }
     program_log_init(&log, LOG_INFO);
+    log.is_for_new_directory = node.address == NULL && (temporary != NULL || !is_initialised());
     WaitingRoom *waiting = NULL;
     os_raise_descriptor_limit();
     if (prepare(&pairs, &who, &log, &err, &waiting) != ST_OK || (until_eof != NULL && watch_input(&err) != ST_OK)) {

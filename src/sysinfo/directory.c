@@ -87,6 +87,7 @@ static Status add_names(const Listing *l, DIR *dir)
 
 static Status list_directory(const Listing *l)
 {
+    ASSERT(l->directory != NULL);
     DIR *dir = opendir(l->directory);
     if (dir == NULL) {
         return errno == ENOENT && l->may_be_missing ? ST_OK : cannot_open(l, errno);

@@ -4,6 +4,7 @@
 #ifndef RDB_TXN_ROW_HOLDERS_H
 #define RDB_TXN_ROW_HOLDERS_H
 
+#include "base/map.h"
 #include "txn/txn.h"
 
 typedef struct RowHolder {

@@ -74,6 +74,11 @@ def the_settings_select_the_format():
             assert re.fullmatch(form, error_line(s.start())), word
 
 
+def a_new_directory_has_the_format_from_its_first_line():
+    with Server(sys.argv[1], "--set", "log_line_prefix=%t|", "--set", 'log_timezone=<a"/b>3') as s:
+        assert all(re.match(TIME + r" \w+\|[A-Z]+:  ", line) for line in s.log().splitlines())
+
+
 def every_escape_of_the_prefix():
     configure(log_line_prefix="%a|%u|%d|%r|%h|%L|%b|%p|%P|%t|%m|%n|%i|%e|%c|%l|%s|%v|%x|%Q|%%|%z|%5u|%-5u|%q|%",
               log_timezone="Asia/Tokyo")
@@ -220,7 +225,8 @@ with Server(sys.argv[1], "--set", "logging_collector=on", "--set", "log_connecti
     admin = server.connect()
     admin.query("create table t (id int primary key); create user app; grant all on t to app")
     configure(log_line_prefix=PREFIX, log_destination="stderr, csvlog, jsonlog", log_filename="server.log")
-    tap.run(the_settings_select_the_format, every_escape_of_the_prefix, parts_have_lines_of_their_own,
+    tap.run(the_settings_select_the_format, a_new_directory_has_the_format_from_its_first_line,
+            every_escape_of_the_prefix, parts_have_lines_of_their_own,
             statements_have_postgresqls_words, a_connection_keeps_its_pid, a_lock_wait_names_its_statement,
             csv_and_json_have_postgresqls_fields, no_text_forges_a_message_and_no_password_shows,
             files_are_named_and_rotated)

@@ -34,6 +34,7 @@ struct LogOutput {
     _Atomic bool is_postgres;
     const Config *_Atomic config;
     Collector collector;
+    bool is_for_new_directory;
     int64_t start_us;
     _Atomic uint64_t n_lines; /* of the server itself */
     Mutex mutex;              /* guards the rest */
@@ -110,10 +111,10 @@ static bool is_set(ServerSettings *s, SettingId id)
 }
 
 /* Returns the value of log_format, or the data directory's own default. `home` is NULL before there is an engine. */
-static FormatWord format_word(ServerSettings *s, const LogHome *home)
+static FormatWord format_word(const LogOutput *out, ServerSettings *s, const LogHome *home)
 {
     const FormatWord word = (FormatWord)server_setting(s, SETTING_log_format).i;
-    const bool may_be_upgraded = home == NULL || home->keeps_own_format;
+    const bool may_be_upgraded = home != NULL ? home->keeps_own_format : !out->is_for_new_directory;
     return may_be_upgraded && !is_set(s, SETTING_log_format) ? FORMAT_TEXT : word;
 }
 
@@ -183,7 +184,7 @@ static Config *read_config(LogOutput *out, ServerSettings *s, const LogHome *hom
     if (c == NULL || prefix == NULL || kept_key == NULL) {
         return NULL;
     }
-    const FormatWord word = format_word(s, home);
+    const FormatWord word = format_word(out, s, home);
     *c = (Config){.older = out->newest, .key = kept_key, .format = word, .prefix = str_from(prefix)};
     c->destinations = 1U << LOG_TO_STDERR;
     out->newest = c;
@@ -201,13 +202,13 @@ static Config *read_config(LogOutput *out, ServerSettings *s, const LogHome *hom
     return c;
 }
 
-static void put_key(ServerSettings *s, const LogHome *home, StrBuf *key)
+static void put_key(const LogOutput *out, ServerSettings *s, const LogHome *home, StrBuf *key)
 {
     static const SettingId ids[] = {
         SETTING_log_destination, SETTING_log_directory,    SETTING_log_file_mode,     SETTING_log_filename,
         SETTING_log_line_prefix, SETTING_log_rotation_age, SETTING_log_rotation_size, SETTING_log_truncate_on_rotation,
         SETTING_log_timezone,    SETTING_logging_collector};
-    strbuf_printf(key, "%d %d", home != NULL, (int)format_word(s, home));
+    strbuf_printf(key, "%d %d", home != NULL, (int)format_word(out, s, home));
     for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
         const SettingValue v = server_setting(s, ids[i]);
         strbuf_printf(key, " %d %lld %zu %s", is_set(s, ids[i]), (long long)v.i, v.s.len, text_of(s, ids[i]));
@@ -219,7 +220,7 @@ static const Config *find_or_read_config(LogOutput *out, ServerSettings *s, cons
 {
     StrBuf key;
     strbuf_init(&key, &out->budget);
-    put_key(s, home, &key);
+    put_key(out, s, home, &key);
     const Config *c = key.failed ? NULL : out->newest;
     while (c != NULL && strcmp(c->key, key.p) != 0) {
         c = c->older;
@@ -260,13 +261,14 @@ static bool rotate(void *arg)
     return collector_rotate(&((LogOutput *)arg)->collector);
 }
 
-LogOutput *log_output_new(Log *log, ServerSettings *settings)
+LogOutput *log_output_new(Log *log, ServerSettings *settings, bool is_for_new_directory)
 {
     LogOutput *out = calloc(1, sizeof *out); /* it holds the budget itself */
     if (out == NULL) {
         return NULL;
     }
     out->log = log;
+    out->is_for_new_directory = is_for_new_directory;
     out->plain = (Log){.write_line = log->write_line, .sink = log->sink};
     out->collected = (Log){.write_line = write_collected, .sink = out, .now_us = log->now_us, .clock = log->clock};
     out->control = (LogControl){.arg = out, .configure = configure, .current_file = current_file, .rotate = rotate};

@@ -10,6 +10,8 @@
 
 enum { US_PER_SECOND = 1000000, FIELD_BYTES = 128 };
 
+static const char ABBREVIATION_CHARACTERS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+-";
+
 struct tm log_local_time(const TimeZone *zone, int64_t unix_s)
 {
     bool is_dst = false;
@@ -20,7 +22,8 @@ struct tm log_local_time(const TimeZone *zone, int64_t unix_s)
     (void)gmtime_r(&local_s, &tm);
     tm.tm_isdst = is_dst;
     tm.tm_gmtoff = east_s;
-    tm.tm_zone = abbreviation;
+    /* A rule in log_timezone may bring any text, which must spoil neither a message nor a file's name. */
+    tm.tm_zone = abbreviation[strspn(abbreviation, ABBREVIATION_CHARACTERS)] == '\0' ? abbreviation : "ZZZ";
     return tm;
 }
 
