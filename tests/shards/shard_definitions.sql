@@ -93,3 +93,8 @@ create tablespace fast owner owner location '/nowhere'; grant create on tablespa
 set default_tablespace = fast; create table spaced (k int, during int4range, n int check (n > 0) not enforced, primary key (k, during without overlaps)) with (distributed_by = 'k'); reset default_tablespace
 create table spaced_copy tablespace fast as select 1 as one
 alter index all in tablespace fast set tablespace pg_default
+reindex (tablespace fast) table spaced
+create index concurrently spaced_n on spaced (n) tablespace pg_default
+reindex (tablespace fast) index concurrently spaced_n
+create index concurrently spaced_again on spaced (n) tablespace fast
+create domain needed int constraint is_given not null; create publication with_generated with (publish_generated_columns = stored)

@@ -69,8 +69,9 @@ def generated_columns_are_sent_if_the_publication_asks():
         c.query("SELECT pg_create_logical_replication_slot('s', 'pgoutput')")
         c.query("INSERT INTO t VALUES (1)")
         for publication, has_stored in ("plain", False), ("listed", True), ("whole", True):
-            [[sent]] = rows(c, f"""SELECT string_agg(encode(data, 'escape'), '') FROM pg_logical_slot_peek_binary_changes(
-                                   's', NULL, NULL, 'proto_version', '1', 'publication_names', '{publication}')""")
+            [[sent]] = rows(c, f"""SELECT string_agg(encode(data, 'escape'), '')
+                FROM pg_logical_slot_peek_binary_changes(
+                    's', NULL, NULL, 'proto_version', '1', 'publication_names', '{publication}')""")
             assert (b"stored1" in sent, b"virtual1" in sent) == (has_stored, False), (publication, sent)
 
 

@@ -103,13 +103,29 @@ static Status rebuild_indexes(const Reindex *r, const CatRelation *table, const 
     return ST_OK;
 }
 
+static Status move_index(const Reindex *r, const CatRelation *table, Oid index)
+{
+    Oid before = 0, after = 0;
+    TRY(tablespace_of(r->d, index, &before));
+    TRY(tablespace_move(r->d, index, r->tablespace));
+    TRY(tablespace_of(r->d, index, &after));
+    return after != before ? ddl_send_step(r->d, STEP_TABLESPACE, table, (const uint32_t[]){index, after}, 2) : ST_OK;
+}
+
+Status step_tablespace(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)table;
+    (void)n_args;
+    return tablespace_set(d, args[0], args[1]);
+}
+
 static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)
 {
     SafePath path;
     for (uint32_t i = 0; i < n; i++) {
         TRY(event_triggers_note_command(r->d->s, (CatAddress){CLASS_RELATION, indexes[i], 0}));
         if (r->tablespace.p != NULL) {
-            TRY(tablespace_move(r->d, indexes[i], r->tablespace));
+            TRY(move_index(r, table, indexes[i]));
         }
     }
     TRY(ddl_begin_maintenance(r->d, table, false, &path));

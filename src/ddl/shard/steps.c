@@ -29,6 +29,7 @@ static const StepDef STEPS[DDL_STEPS] = {
     [STEP_PLACE] = {step_place, LOCK_ACCESS_EXCLUSIVE, 2, 0},
     [STEP_UNPLACE] = {step_unplace, LOCK_ACCESS_EXCLUSIVE, 0, 0},
     [STEP_EMPTY] = {step_empty, LOCK_ACCESS_EXCLUSIVE, 0, 0},
+    [STEP_TABLESPACE] = {step_tablespace, LOCK_SHARE_UPDATE_EXCLUSIVE, 2, 1},
 };
 
 Status ddl_send_step(Ddl *d, DdlStepKind step, const CatRelation *table, const uint32_t *args, uint32_t n_args)

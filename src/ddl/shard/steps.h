@@ -31,6 +31,7 @@ typedef enum DdlStepKind {
     STEP_EMPTY = 13,   /* nothing */
     /* It has no table, and takes everything from the tape: */
     STEP_EXTENSION_ROW = 14,
+    STEP_TABLESPACE = 15, /* of a table again: index, its reltablespace */
     DDL_STEPS
 } DdlStepKind;
 
@@ -42,6 +43,9 @@ typedef Status DdlStep(Ddl *d, const CatRelation *table, const uint32_t *args, u
  * index, step_reindex rebuilds an index, and step_finish_detach completes the detaching of a partition.
  */
 DdlStep step_maintain, step_cluster, step_reindex, step_finish_detach;
+
+/* Assigns an index to a tablespace, for REINDEX (TABLESPACE ...). */
+DdlStep step_tablespace;
 
 /*
  * These are the phases of concurrent index DDL. step_index_state sets an index's CatIndexState. step_await_holders

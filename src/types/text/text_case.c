@@ -176,7 +176,7 @@ static size_t length_of_run(const Collator *c, Str text, size_t *out_first_bytes
 static Status append_titled(Ctx *cx, const Collator *c, Arena *scratch, Str run, size_t first_bytes, StrBuf *out)
 {
     const Str first = {run.p, first_bytes};
-    StrView titled, lower_first, lower;
+    StrView titled = {0}, lower_first = {0}, lower = {0};
     TRY(first_bytes == 1 ? map_simple(cx, c, UPPER, scratch, first, &titled)
                          : title_full(cx, c, scratch, first, &titled));
     TRY(map_full(cx, c, LOWER, scratch, first, &lower_first));
