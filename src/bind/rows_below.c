@@ -15,7 +15,7 @@ Status bind_row_of_scan(Binder *b, Logical *l, RowsBelow *out)
     LogicalColumn *columns = (LogicalColumn *)(uintptr_t)l->columns.v;
     int16_t *attributes = (int16_t *)(uintptr_t)l->u.scan.attributes;
     uint32_t at = 0;
-    if (row.rel->kind != 'r') {
+    if (row.rel->kind != 'r' && row.rel->kind != 'f') {
         return ST_OK;
     }
     while (at < l->columns.n && attributes[at] != ATTRIBUTE_ROW) {

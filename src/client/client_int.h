@@ -7,11 +7,6 @@
 #include "base/try.h"
 #include "client/client.h"
 
-/* ---- keywords.c ---- */
-
-/* Returns the connection parameter called `name`, or CONN_PARAMS if there is none. */
-ConnParam keyword_named(Str name);
-
 /* ---- password_file.c ---- */
 
 typedef struct SecretFile {

@@ -46,6 +46,8 @@ typedef struct ConnInfo {
     int timeout_ms; /* for each step of connecting */
 } ConnInfo;
 
+/* Returns the connection parameter called `name`, or CONN_PARAMS if there is none. */
+ConnParam keyword_named(Str name);
 /* Is the "name of a database" a connection string or URI? */
 bool conninfo_is_string(const char *text);
 /* Takes what it says over what is there: "host=x sslmode=require" or "postgresql://user@host:1/database?sslmode=require". */

@@ -55,15 +55,15 @@ static Status may_use_files(Copy *c, const AstCopyStmt *q)
 static Status check_relation(Copy *c, const CatRelation *rel)
 {
     const char *way = c->from ? "to" : "from";
-    if (rel->partitioning != NULL && !c->from) {
-        Status st = fail(c, ST_WRONG_OBJECT_TYPE, "cannot copy from partitioned table \"%s\"", rel->name);
+    if ((rel->partitioning != NULL || rel->kind == 'f') && !c->from) {
+        Status st = fail(c, ST_WRONG_OBJECT_TYPE, "cannot copy from %s table \"%s\"", rel->kind == 'f' ? "foreign" : "partitioned", rel->name);
         err_hint(&c->s->error, "Try the COPY (SELECT ...) TO variant.");
         return st;
     }
     if (rel->kind == 'm' && !c->from && !rel->populated) {
         return fail(c, ST_FEATURE_NOT_SUPPORTED, "cannot copy from unpopulated materialized view \"%s\"", rel->name);
     }
-    if (rel->kind == 'r' || (rel->kind == 'm' && !c->from) || (c->from && (rel->fires.instead & TRIGGER_INSERT) != 0)) {
+    if (rel->kind == 'r' || rel->kind == 'f' || (rel->kind == 'm' && !c->from) || (c->from && (rel->fires.instead & TRIGGER_INSERT) != 0)) {
         return ST_OK;
     }
     if (rel->kind == 'i') {

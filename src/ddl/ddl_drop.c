@@ -3,7 +3,9 @@
  */
 #include "base/sort.h"
 #include "catalog/objects/constraint.h"
+#include "catalog/objects/foreign.h"
 #include "ddl/ddl_int.h"
+#include "ddl/foreign/contents.h"
 #include "ddl/table/history.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
@@ -274,7 +276,7 @@ STATUS ddl_drop(Ddl *d, const AstDropStmt *q)
 
 static Status may_truncate(Ddl *d, const CatRelation *rel)
 {
-    if (rel->kind != 'r') {
+    if (!cat_is_table_or_foreign(rel)) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table", rel->name);
     }
     return rel->oid < OID_FIRST_NORMAL ? ddl_own_table(d, rel) : catalog_may_use(d->cx, d->v, rel, ACL_TRUNCATE);
@@ -453,6 +455,7 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
                                                                 : ST_OK);
     if (!ddl_replays(d)) {
         TRY(fire_before_truncate(d, e));
+        TRY(foreign_truncate(d, e->v, e->n, q));
     }
     TRY(capture_truncating(d->s, e->v, e->n,
                            (q->behavior == AST_DROP_CASCADE ? FEED_CASCADE : 0u) |
@@ -460,7 +463,7 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         table_changes_emptied(d->s, e->v[i]);
-        if (e->v[i]->partitioning == NULL) {
+        if (e->v[i]->partitioning == NULL && !cat_is_foreign(e->v[i])) {
             TRY(empty_table(d, e->v[i]->oid));
         }
     }

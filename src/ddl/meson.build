@@ -11,6 +11,7 @@ ddl_sources = files(
   'ddl_schema.c',
   'ddl_sequence.c',
   'ddl_view.c',
+  'foreign/contents.c',
   'large_object.c',
   'object_class.c',
   'renew.c',

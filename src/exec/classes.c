@@ -3,6 +3,7 @@
  */
 #include "base/testing/code_paths.h"
 #include "exec/exec_int.h"
+#include "exec/foreign/foreign.h"
 #include "exec/nearest/nearest.h"
 #include "exec/parallel/gather.h"
 #include "exec/repeat/keyed_scan.h"
@@ -20,6 +21,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_BITMAP_SCAN] = &op_bitmap_scan,
     [PHYSICAL_FUNCTION_SCAN] = &op_function_scan,
     [PHYSICAL_SOURCE_SCAN] = &op_source_scan,
+    [PHYSICAL_FOREIGN_SCAN] = &op_foreign_scan,
     [PHYSICAL_CTE_SCAN] = &op_cte_scan,
     [PHYSICAL_WORK_SCAN] = &op_work_scan,
     [PHYSICAL_PAST_SCAN] = &op_past_scan,
@@ -52,6 +54,12 @@ const OpClass *op_class(const Physical *node)
     ASSERT(node->kind < PHYSICAL_KIND_COUNT);
     if (physical_written_hierarchy(node) != NULL) {
         return &op_route;
+    }
+    if (foreign_changes_directly(node)) {
+        return &op_foreign_direct;
+    }
+    if (node->kind == PHYSICAL_MODIFY && cat_is_foreign(node->u.modify.relation)) {
+        return &op_foreign_modify;
     }
     if (node->kind == PHYSICAL_INDEX_SCAN && node->u.scan.nearest != NULL) {
         return &op_nearest_scan;

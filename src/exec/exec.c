@@ -10,6 +10,7 @@
 #include "base/testing/code_paths.h"
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/foreign/foreign.h"
 #include "exec/long_values/computed.h"
 #include "exec/long_values/outlet.h"
 #include "exec/order_check.h"
@@ -718,6 +719,7 @@ void exec_free(Exec *e)
         e->tally->users--;
     }
     long_cache_clear(&e->long_values);
+    foreign_places_end(e);
     arena_done(&e->arena);
     budget_done(&e->budget);
     plan_release(e->plan);

@@ -99,6 +99,8 @@ typedef struct ExecEnv {
      */
     bool (*skips_damaged)(void *arg, Ctx *cx);
     void *damaged_arg;
+    /* A ForeignDescribe (plan/foreign/wrapper.h), for the tables that are written. */
+    Status (*describe_foreign)(Ctx *cx, Arena *arena, const CatRelation *rel, Oid role, struct ForeignRelation *out);
     ExecParallel parallel;
     const struct Op *shared_pipeline; /* of a parallel worker: the top of the leader's. NULL = it is no worker */
     ExecMoment as_of;
@@ -107,6 +109,13 @@ typedef struct ExecEnv {
     const struct ExecRemote *remote; /* shard/remote.h; NULL: no plan runs fragments */
     const struct ExecInputs *inputs; /* of a fragment: the rows that its coordinator has sent; otherwise NULL */
 } ExecEnv;
+
+/* The address of a foreign table's row (foreign/foreign.h) has this bit, which no space of pages has. */
+#define TID_FOREIGN_BIT (UINT64_C(1) << 63)
+static inline bool tid_is_foreign(Tid tid)
+{
+    return (tid.v & TID_FOREIGN_BIT) != 0;
+}
 
 typedef struct Exec Exec;
 STATUS exec_start(const ExecEnv *env, PhysicalPlan *plan, Exec **out_exec); /* holds the plan */

@@ -133,6 +133,7 @@ struct Exec {
     const struct UsedColumns *used_columns; /* of this run's result; NULL = all */
     struct ExecSubplan *subplans;
     struct ExecCte *ctes;
+    struct ForeignPlaces *foreign_places; /* foreign/foreign.h; NULL = none so far */
     ExecPinned *pinned; /* NULL = none */
     struct Exec *first; /* of a second look at a row: the execution that looked first */
     /* Rows from exec_feed that nobody has taken yet; after the last ones fed_all. */

@@ -1,5 +1,9 @@
 exec_sources = files(
   'aggregate.c',
+  'foreign/address.c',
+  'foreign/direct.c',
+  'foreign/modify.c',
+  'foreign/scan.c',
   'scan/bitmap_scan.c',
   'changes.c',
   'classes.c',

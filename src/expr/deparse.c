@@ -209,11 +209,12 @@ static Status put_row_of(Deparse *d, const Expr *const *fields, uint32_t n)
 
 /* ---- constants ---- */
 
-static void put_literal(StrBuf *out, const char *p, size_t len)
+static void put_literal(StrBuf *out, const char *p, size_t len, bool escapes_backslashes)
 {
-    strbuf_putc(out, '\'');
+    const bool escapes = escapes_backslashes && memchr(p, '\\', len) != NULL;
+    strbuf_puts(out, escapes ? "E'" : "'");
     for (size_t i = 0; i < len; i++) {
-        strbuf_puts(out, p[i] == '\'' ? "'" : "");
+        strbuf_append(out, &p[i], p[i] == '\'' || (escapes && p[i] == '\\'));
         strbuf_putc(out, p[i]);
     }
     strbuf_putc(out, '\'');
@@ -428,7 +429,7 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
         if (bare) {
             strbuf_append(d->out, text.p, text.len);
         } else {
-            put_literal(d->out, text.p, text.len);
+            put_literal(d->out, text.p, text.len, d->names->escapes_backslashes);
         }
         if (label && e->type.oid != OID_UNKNOWN && (!bare || (e->type.oid == OID_NUMERIC && e->type.typmod >= 0))) {
             st = put_type(d, &e->type, true);

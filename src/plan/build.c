@@ -9,6 +9,7 @@
 #include "expr/fold.h"
 #include "plan/cte_conditions.h"
 #include "plan/equal_values.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/join/join.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
@@ -424,7 +425,9 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, const PlanOrder *order, 
     TRY(equal_values_hold_back(p, r, &conds, &above));
     TRY(r->kind == LOGICAL_WINDOW ? build_window(p, r, &conds, order, out) : build_kind(p, r, &conds, order, out));
     cost_node(p, *out);
+    TRY(foreign_push_operator(p, out));
     TRY(plan_append(p, &above, &conds));
+    TRY(foreign_push_conditions(p, *out, &above));
     TRY(build_filter(p, &above, out));
     return r->kind == LOGICAL_WINDOW && conds.n > 0 ? build_window_end(p, r, &conds, *out) : ST_OK;
 }

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "base/testing/code_paths.h"
+#include "catalog/objects/foreign.h"
 #include "plan/build.h"
 #include "plan/carried_keys.h"
 #include "plan/order.h"
@@ -252,9 +253,13 @@ Status build_groups_input(Planner *p, const Rel *r, Exprs conds, const PlanOrder
         return build_grouped(p, r, conds, order, node);
     }
     ASSERT(conds.n == 0);
+    const Rel *table = table_of(r->left);
+    if (table != NULL && cat_is_foreign(table->l->u.scan.relation)) { /* its server gets the aggregate */
+        return build_rel(p, r->left, conds, NULL, &node->left);
+    }
     TRY(find_extremes(p, a, &v));
     /* One column of one table needs no trial: if no index serves it, the test for NULL costs next to nothing. */
-    bool served = v != NULL && a->aggregates.n == 1 && v->key->kind == EXPR_COLUMN && table_of(r->left) != NULL;
+    bool served = v != NULL && a->aggregates.n == 1 && v->key->kind == EXPR_COLUMN && table != NULL;
     TRY(v != NULL && !served ? are_served(p, r->left, v, a->aggregates.n, &served) : ST_OK);
     return served ? build_extremes(p, r->left, v, a->aggregates.n, &node->left)
                   : build_rel(p, r->left, conds, NULL, &node->left);

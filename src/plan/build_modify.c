@@ -2,6 +2,7 @@
  * plan/build_modify.c: INSERT, UPDATE, DELETE, MERGE.
  */
 #include "plan/build.h"
+#include "plan/foreign/foreign_int.h"
 
 typedef struct RowUse {
     const Planner *p;
@@ -185,6 +186,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
         x.range = build_range_of(p, row);
         TRY(build_partners(p, n, &x.range, 1, &x.partners));
         TRY(names_old_row(p, m, &x));
+        TRY(foreign_push_change(p, n, &x));
     }
     TRY(build_node(p, PHYSICAL_MODIFY, n, NULL, out));
     (*out)->u.modify = x;

@@ -4,8 +4,10 @@
 #include <math.h>
 
 #include "base/testing/code_paths.h"
+#include "bind/range/hierarchy.h"
 #include "plan/build.h"
 #include "plan/carried_keys.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/guards.h"
 #include "plan/nearest.h"
 #include "plan/order.h"
@@ -596,6 +598,31 @@ static Status build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uin
     return ST_OK;
 }
 
+/* Has the servers of foreign tables lock their rows, and takes those tables off the list, unless they have children. */
+static Status leave_foreign_locks(Planner *p, Physical *from, PhysicalLockRows *io)
+{
+    LogicalRowLock *modes = arena_copy(p->b.arena, io->modes, io->n * sizeof *modes);
+    const CatRelation **relations = arena_copy(p->b.arena, io->relations, io->n * sizeof *relations);
+    uint32_t *rows = (uint32_t *)(uintptr_t)io->rows, *ranges = (uint32_t *)(uintptr_t)io->ranges;
+    uint32_t n = 0;
+    if (modes == NULL || relations == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < io->n; i++) {
+        TRY(foreign_push_lock(p, from, ranges[i], &io->modes[i]));
+        if (!cat_is_foreign(relations[i]) || hierarchy_of(p->plan->statement, relations[i]) != NULL) {
+            modes[n] = modes[i];
+            relations[n] = relations[i];
+            rows[n] = rows[i];
+            ranges[n++] = ranges[i];
+        }
+    }
+    io->modes = modes;
+    io->relations = relations;
+    io->n = from->kind == PHYSICAL_FOREIGN_SCAN ? 0 : n;
+    return ST_OK;
+}
+
 /* Rows that fail a condition are not locked; a volatile one may depend on the lock. */
 Status build_lock(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order, Physical **out)
 {
@@ -619,5 +646,12 @@ Status build_lock(Planner *p, const Rel *r, Exprs *conds, const PlanOrder *order
     TRY(build_node(p, PHYSICAL_LOCK_ROWS, from, NULL, out));
     (*out)->u.lock = (PhysicalLockRows){
         .modes = l->u.lock.modes, .rows = rows, .relations = l->u.lock.relations, .ranges = ranges, .n = n};
-    return build_partners(p, from, ranges, n, &(*out)->u.lock.partners);
+    PhysicalLockRows *lock = &(*out)->u.lock;
+    if (foreign_is_used(p)) {
+        TRY(leave_foreign_locks(p, from, lock));
+    }
+    if (from->kind == PHYSICAL_FOREIGN_SCAN) {
+        *out = from;
+    }
+    return lock->n > 0 ? build_partners(p, from, ranges, lock->n, &lock->partners) : ST_OK;
 }

@@ -125,6 +125,7 @@ static void check_promised_order(const Physical *n)
 {
     switch (n->kind) {
     case PHYSICAL_INDEX_SCAN:
+    case PHYSICAL_FOREIGN_SCAN:
     case PHYSICAL_MEMBER_SCAN: break;
     case PHYSICAL_SORT:
     case PHYSICAL_MERGE_APPEND: ASSERT(n->order.n == n->u.sort.keys.n && n->order.directions == n->u.sort.order); break;

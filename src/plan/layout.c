@@ -5,6 +5,7 @@
  * project that only renames the first columns of its input vanishes: to make that so, the order it wants is handed down.
  */
 #include "expr/fold.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/scan/late_columns.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
@@ -213,6 +214,15 @@ static Status lay_source_scan(Planner *p, Physical *n, Wanted w)
     TRY(keep_used(p, n, &all, w, &from));
     n->u.source->columns = from;
     return ST_OK;
+}
+
+static Status lay_foreign_scan(Planner *p, Physical *n, Wanted w)
+{
+    const ExprLayout all = layout_of(n);
+    uint32_t *from;
+    TRY(keep_used(p, n, &all, w, &from));
+    TRY(foreign_lay_out(p, n, from));
+    return compile(p, &n->u.foreign->params, &nothing);
 }
 
 static Status lay_scan(Planner *p, Physical *n, Wanted w)
@@ -904,6 +914,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_MEMBER_SCAN: return lay_members(p, n, w);
     case PHYSICAL_PAST_SCAN: return lay_past(p, n, w);
     case PHYSICAL_SOURCE_SCAN: return lay_source_scan(p, n, w);
+    case PHYSICAL_FOREIGN_SCAN: return lay_foreign_scan(p, n, w);
     case PHYSICAL_FUNCTION_SCAN: return compile(p, &n->u.functions.args, &nothing);
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN: return lay_cte_scan(p, n, w);

@@ -4,6 +4,7 @@
 #include "plan/order.h"
 
 #include "plan/build.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/nearest.h"
 #include "plan/scan/member_scan.h"
 #include "plan/switch/plan_switch.h"
@@ -75,7 +76,8 @@ bool order_is_prefix(const PlanOrder *wanted, const PlanOrder *given)
 Status order_find_checked(Planner *p, Physical *node)
 {
     PhysicalOrder *order = &node->order;
-    if (order->n == 0 || order->is_approximate || order->checked != NULL) {
+    /* Another server may sort texts by other rules. */
+    if (order->n == 0 || order->is_approximate || order->checked != NULL || foreign_is_used(p)) {
         return ST_OK;
     }
     uint32_t *checked = ARENA_ARRAY(p->b.arena, uint32_t, order->n);

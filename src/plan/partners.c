@@ -9,6 +9,7 @@
  * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
  */
 #include "plan/build.h"
+#include "plan/foreign/foreign_scan.h"
 #include "plan/scan/scan_address.h"
 #include "plan/scan/member_scan.h"
 
@@ -172,6 +173,9 @@ static Status find_target(const Marking *m, const Physical *n, bool *io_found)
     }
     for (uint32_t i = 0; i < m->n_ranges && n->kind == PHYSICAL_MEMBER_SCAN; i++) {
         *io_found |= n->u.members->range == m->ranges[i];
+    }
+    for (uint32_t i = 0; i < m->n_ranges && n->kind == PHYSICAL_FOREIGN_SCAN; i++) {
+        *io_found |= n->u.foreign->range == m->ranges[i];
     }
     TRY(find_target(m, n->left, io_found));
     return find_target(m, n->right, io_found);

@@ -38,6 +38,7 @@ typedef enum PhysicalKind {
     PHYSICAL_MEMBER_SCAN,   /* the scans of a table's partitions or children (member_scan.h) */
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
     PHYSICAL_SOURCE_SCAN,   /* rows from outside the database (source_scan.h) */
+    PHYSICAL_FOREIGN_SCAN,  /* a query of a foreign table (foreign/foreign_scan.h) */
     PHYSICAL_CTE_SCAN,      /* rows of a WITH query that is computed once */
     PHYSICAL_WORK_SCAN,     /* within the step of a PHYSICAL_RECURSIVE: the rows of the last round */
     PHYSICAL_PAST_SCAN,     /* a table as it was, made from the scan below it (past_scan.h) */
@@ -431,6 +432,7 @@ struct Physical {
         struct PhysicalMembers *members;
         struct PhysicalPast *past;
         struct PhysicalSource *source;
+        struct PhysicalForeign *foreign;
         struct PhysicalSwitch *plans;
         PhysicalFunctions functions;
         const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
@@ -544,6 +546,7 @@ typedef struct PhysicalPlan {
     bool may_be_abandoned; /* it depends on such values, and is a query without side effects (session/statement/trial_run.h) */
     double trial_estimate; /* then the highest cost among its root, its WITH queries and its subqueries that run once */
     bool lacks_guards; /* an estimate that needs a guard has none, for lack of room */
+    bool reads_foreign; /* it has a PHYSICAL_FOREIGN_SCAN */
     bool is_outline;   /* it has only `statement` and `output`, and cannot run (plan_outline) */
     uint32_t n_guesses; /* selectivities that were estimated without any statistics */
     uint32_t n_nodes;
@@ -578,6 +581,8 @@ typedef struct PlanSettings {
 } PlanSettings;
 extern const PlanSettings plan_settings_default;
 
+struct ForeignRelation;
+
 /* What is known of the data, asked while planning. */
 typedef struct PlanStatistics {
     void *arg;
@@ -590,6 +595,8 @@ typedef struct PlanStatistics {
     const struct CatJointStatistics *(*joint)(void *arg, const CatRelation *r);
     /* May the pages of a partition or child be read until the plan is made? It may not be locked. NULL = always. */
     bool (*may_read)(void *arg, const CatRelation *r);
+    /* A ForeignDescribe (foreign/wrapper.h). NULL: no foreign table can be read. */
+    Status (*describe_foreign)(Ctx *cx, Arena *arena, const CatRelation *r, Oid role, struct ForeignRelation *out);
     const SessionFacts *facts; /* to guess what stable functions like now() will give; NULL = not at all */
     Ts snapshot;               /* by which the plan will run; TS_NONE: by one that is yet to be taken */
     const ExprParam *params;   /* $1.. of the one execution that the plan is for; NULL = it is for any */

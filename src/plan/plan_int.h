@@ -157,6 +157,7 @@ typedef struct Planner {
     const Logical *joins; /* first pass: the topmost of the joins whose left side is being made; NULL = none */
     bool limit_is_guess; /* the wish for the first rows is a cursor's, which may still read all */
     struct Samples *samples; /* sample.h */
+    struct ForeignTables *foreign; /* foreign/foreign_int.h; NULL where only estimates are made */
     double loops;     /* how often what is planned will be run */
     double calls;     /* for how many rows, roughly, the expressions being placed are evaluated in one run */
     Ts snapshot;      /* the oldest one that the plan is for */

@@ -7,6 +7,7 @@
 #include "base/work.h"
 #include "bind/derive/walk.h"
 #include "os/thread.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
 #include "plan/sample.h"
@@ -169,8 +170,10 @@ static Status fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSe
 {
     Status failed = ST_OK;
     Samples samples = {.n = 0};
+    ForeignTables foreign = {.arena = b->arena};
     Planner p = {
         .samples = &samples,
+        .foreign = &foreign,
         .cx = b->cx,
         .failed = &failed,
         .b = *b,
@@ -188,7 +191,10 @@ static Status fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSe
     if (statistics != NULL && statistics->snapshot.v != TS_NONE.v) {
         p.snapshot = statistics->snapshot;
     }
-    TRY(p.columns != NULL && p.known != NULL ? GUARDED(b->cx, run(&p, s)) : plan_nomem(&p));
+    u64map_init(&foreign.known, b->cx->budget);
+    const Status st = p.columns != NULL && p.known != NULL ? GUARDED(b->cx, run(&p, s)) : plan_nomem(&p);
+    u64map_done(&foreign.known);
+    TRY(st);
     TRY(failed);
     ASSERT_SLOW((plan_check(plan), true));
     return ST_OK;

@@ -3,6 +3,7 @@
  */
 #include "plan/walk.h"
 
+#include "plan/foreign/foreign_scan.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
 #include "plan/scan/scan_nearest.h"
@@ -105,6 +106,7 @@ void physical_each_exprs(Physical *n, PhysicalExprsFn *visit, void *arg)
     case PHYSICAL_FUNCTION_SCAN:
     case PHYSICAL_SET_PROJECT: VISIT(v, &n->u.functions.args, &n->u.functions.output); break;
     case PHYSICAL_CTE_SCAN: VISIT(v, &n->u.cte.inputs); break;
+    case PHYSICAL_FOREIGN_SCAN: VISIT(v, &n->u.foreign->params); break;
     case PHYSICAL_PAST_SCAN: VISIT(v, &n->u.past->key, &n->u.past->filter); break;
     case PHYSICAL_FILTER: VISIT(v, &n->u.filter.condition, &n->u.filter.lasting); break;
     case PHYSICAL_PROJECT: VISIT(v, &n->u.project); break;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "os/net/dial.h"
+#include "os/net/socket.h"
 #include "remote/remote_int.h"
 
 /* The keywords that make the client read a file. */
@@ -13,8 +13,9 @@ static const struct {
     const char *name;
     bool is_credential; /* the file proves who the client is */
 } FILE_KEYWORDS[] = {
-    {CONN_SERVICE, "service", true},          {CONN_PASSFILE, "passfile", true}, {CONN_SSLCERT, "sslcert", true},
-    {CONN_SSLKEY, "sslkey", true},            {CONN_SSLCRL, "sslcrl", false},    {CONN_SSLCRLDIR, "sslcrldir", false},
+    {CONN_SERVICE, "service", true},          {CONN_PASSFILE, "passfile", true},
+    {CONN_SSLCERT, "sslcert", true},          {CONN_SSLKEY, "sslkey", true},
+    {CONN_SSLCRL, "sslcrl", false},           {CONN_SSLCRLDIR, "sslcrldir", false},
     {CONN_SSLROOTCERT, "sslrootcert", false},
 };
 
@@ -25,7 +26,7 @@ static bool is_given(const ConnInfo *info, ConnParam keyword)
 
 /* ---- rights ---- */
 
-static Status refuse_files(Session *s, const ConnInfo *info)
+Status remote_refuse_files(Session *s, const ConnInfo *info)
 {
     for (size_t i = 0; i < ARRAY_LEN(FILE_KEYWORDS); i++) {
         const ConnParam keyword = FILE_KEYWORDS[i].keyword;
@@ -78,7 +79,7 @@ static Status complete_keywords(Session *s, const RemoteLogin *login, ConnInfo *
 {
     bool was_given[ARRAY_LEN(FILE_KEYWORDS)];
     if (!login->may_name_files) {
-        TRY(refuse_files(s, io_info));
+        TRY(remote_refuse_files(s, io_info));
     }
     if (login->needs_password && !is_given(io_info, CONN_PASSWORD)) {
         return password_required(s, login->name != NULL
@@ -127,13 +128,15 @@ static Status log_in(RemoteConnection *c, const RemoteLogin *login)
     Error why;
     TRY(complete_keywords(s, login, &c->info));
     TRY(client_target(&c->info, &s->error, &target));
+    target.encoding = encoding_name(byte_encoding_id(c->encoding));
     target.cx = &s->cx;
     target.wait_event = WAIT_REMOTE_SERVER;
     if (client_open(&target, &s->budget, &why, &c->client) != ST_OK) {
         return could_not_connect(c, &why);
     }
     if (login->needs_password && !c->client->has_used_password) {
-        const Status st = password_required(s, "Non-superuser cannot connect if the server does not request a password.");
+        const Status st =
+            password_required(s, "Non-superuser cannot connect if the server does not request a password.");
         err_hint(&s->error, "Target server's authentication method must be changed.");
         return st;
     }
@@ -153,6 +156,8 @@ Status remote_connect(Session *s, const RemoteLogin *login, ConnInfo *io_info, R
         return ctx_nomem(&s->cx, sizeof *c);
     }
     c->session = s;
+    c->encoding = s->facts.database_encoding;
+    strbuf_init(&c->converted, &s->budget);
     c->info = *io_info;
     *io_info = (ConnInfo){0};
     (void)snprintf(c->name, sizeof c->name, "%s", login->name != NULL ? login->name : "");
@@ -180,10 +185,6 @@ void remote_disconnect(RemoteConnection *c)
     remote_abandon(c);
     remote_break(c);
     conninfo_done(&c->info);
+    strbuf_done(&c->converted);
     mem_free(&c->session->budget, c, sizeof *c);
-}
-
-bool remote_has_hung_up(const RemoteConnection *c)
-{
-    return remote_is_broken(c) || net_has_hung_up(c->client->stream.fd);
 }

@@ -2,8 +2,8 @@
  * remote/remote.h: a session's connection to another server that speaks PostgreSQL's protocol.
  *
  * A *request* is what the server answers with one ReadyForQuery: a Query message, or messages up to a Sync. Several
- * requests may be under way. Every wait frees the session's worker thread, and ends at a cancel or a timeout. Texts are
- * UTF-8 in both directions. The server's notices are dropped.
+ * requests may be under way. Every wait frees the session's worker thread, and ends at a cancel or a timeout. Texts travel
+ * in the encoding of the session's database, and this interface has them in UTF-8. The server's notices are dropped.
  *
  * Invariants
  *  R1  A login that `needs_password` succeeds only if the server has asked for the password that was given. No default
@@ -33,6 +33,8 @@ typedef struct RemoteConnection {
 
     /* Private. */
     ConnInfo info;
+    const ByteEncoding *encoding; /* of the session's database; NULL = UTF8 */
+    StrBuf converted;             /* the last message that was converted from it, or to it */
     char name[CAT_NAME_MAX + 1];
 } RemoteConnection;
 
@@ -42,6 +44,10 @@ typedef struct RemoteConnection {
  * file that may not be named. The connection is charged to the session's budget.
  */
 STATUS remote_connect(Session *s, const RemoteLogin *login, ConnInfo *io_info, RemoteConnection **out_connection);
+/* Fails with 42501 if one of the keywords names a file or a service, as remote_connect does without may_name_files. */
+STATUS remote_refuse_files(Session *s, const ConnInfo *info);
+/* Closes the socket, after which the connection refuses all use, and the server rolls back. */
+void remote_break(RemoteConnection *c);
 /* Abandons what is under way, closes the connection and frees it. NULL is allowed. */
 void remote_disconnect(RemoteConnection *c);
 
@@ -50,9 +56,6 @@ static inline bool remote_is_broken(const RemoteConnection *c)
     return c->client == NULL;
 }
 
-/* Returns whether the server has closed a connection that has no request under way. It does not wait. */
-bool remote_has_hung_up(const RemoteConnection *c);
-
 /*
  * The functions below report to `err`, which is usually the session's error. An error of the server keeps its SQLSTATE,
  * and has the status ST_FDW_ERROR. After it no request is under way, and the connection can be used again.
@@ -60,6 +63,8 @@ bool remote_has_hung_up(const RemoteConnection *c);
 
 /* Sends a Query message, which is one request. */
 STATUS remote_send_query(RemoteConnection *c, Str sql, Error *err);
+/* Appends a text to a message that the caller is writing, in the connection's encoding. */
+void remote_put_text(const RemoteConnection *c, Str text, StrBuf *out);
 /* Sends whole messages that make up `n_requests` requests. It reads meanwhile, so that neither side blocks the other. */
 STATUS remote_send(RemoteConnection *c, Str messages, uint32_t n_requests, Error *err);
 /*
@@ -93,5 +98,8 @@ void remote_abandon(RemoteConnection *c);
  * silent for REMOTE_CLEANUP_MS, the connection is broken, and so the server rolls back.
  */
 void remote_clean_up(RemoteConnection *c, const char *sql);
+/* The same in two steps, so that several servers can work at a time. Either does nothing if it has nothing to do. */
+void remote_begin_clean_up(RemoteConnection *c, const char *sql);
+void remote_end_clean_up(RemoteConnection *c);
 
 #endif

@@ -7,8 +7,6 @@
 #include "base/try.h"
 #include "remote/remote.h"
 
-/* Closes the socket, after which the connection refuses all use. */
-void remote_break(RemoteConnection *c);
 /* Replaces the bytes of the error's texts that are not UTF-8 by question marks. */
 void remote_repair_texts(Error *io_error);
 

@@ -9,6 +9,48 @@
 /* A cancel that arrives before its statement has begun has no effect, so it is repeated. */
 enum { CANCEL_AGAIN_MS = 500 };
 
+/* ---- encodings ---- */
+
+void remote_put_text(const RemoteConnection *c, Str text, StrBuf *out)
+{
+    const size_t at = out->len;
+    strbuf_append(out, text.p, text.len);
+    if (c->encoding != NULL && !out->failed && text.len > 0) {
+        out->len = at + byte_encoding_encode(c->encoding, (Str){out->p + at, text.len}, out->p + at);
+        out->p[out->len] = '\0';
+    }
+}
+
+static void put_decoded(const RemoteConnection *c, Str bytes, StrBuf *out)
+{
+    const size_t len = byte_encoding_decode(c->encoding, bytes, NULL);
+    if (strbuf_reserve(out, len + 1)) {
+        out->len += byte_encoding_decode(c->encoding, bytes, out->p + out->len);
+        out->p[out->len] = '\0';
+    }
+}
+
+/* Converts the texts of a DataRow, an ErrorResponse or a NotificationResponse to UTF-8. */
+static Status decode_message(RemoteConnection *c, ClientMessage *io_message, Error *why)
+{
+    StrBuf *out = &c->converted;
+    Str body = io_message->body;
+    const Str head = message_bytes(&body, io_message->type == 'D'   ? sizeof(uint16_t)
+                                          : io_message->type == 'A' ? sizeof(uint32_t)
+                                                                    : 0);
+    strbuf_reset(out);
+    strbuf_append(out, head.p, head.len);
+    while (io_message->type == 'D' && body.len > 0) {
+        const uint32_t bytes = message_u32(&body);
+        const Str value = message_bytes(&body, bytes != UINT32_MAX ? bytes : 0);
+        message_put_u32(out, value.len != bytes ? bytes : (uint32_t)byte_encoding_decode(c->encoding, value, NULL));
+        put_decoded(c, value, out);
+    }
+    put_decoded(c, body, out);
+    io_message->body = strbuf_str(out);
+    return out->failed ? err_set(why, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+}
+
 /* ---- failures ---- */
 
 static void repair_text(Error *e, const char *text)
@@ -66,7 +108,8 @@ static Status fail(RemoteConnection *c, const Error *why, bool is_whole, Error *
 
 static bool is_sqlstate(const char *text)
 {
-    return strlen(text) == 5 && strspn(text, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == 5 && strncmp(text, "00", 2) != 0;
+    return strlen(text) == 5 && strspn(text, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == 5 &&
+           strncmp(text, "00", 2) != 0;
 }
 
 static Status report(const Error *remote, Error *err)
@@ -101,7 +144,8 @@ static Status next_message(RemoteConnection *c, int wait_ms, Error *why, ClientM
         static const char reason[] = "COPY is not supported on this connection";
         return client_send(c->client, 'f', reason, sizeof reason, why);
     }
-    return ST_OK;
+    const bool has_texts = out_message->type == 'D' || out_message->type == 'E' || out_message->type == 'A';
+    return c->encoding != NULL && has_texts ? decode_message(c, out_message, why) : ST_OK;
 }
 
 /* Reports an ErrorResponse, after the requests that are under way have ended. */
@@ -144,6 +188,14 @@ Status remote_send_query(RemoteConnection *c, Str sql, Error *err)
     if (remote_is_broken(c)) {
         return connection_lost(c, NULL, err);
     }
+    if (c->encoding != NULL) {
+        strbuf_reset(&c->converted);
+        remote_put_text(c, sql, &c->converted);
+        sql = strbuf_str(&c->converted);
+    }
+    if (c->encoding != NULL && c->converted.failed) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
     err_clear(&why);
     c->n_pending++;
     return client_send_query(c->client, sql, &why) == ST_OK ? ST_OK : fail(c, &why, false, err);
@@ -171,7 +223,9 @@ static Status receive_within(RemoteConnection *c, int wait_ms, Error *err, Clien
         case 'E': return take_error(c, out_message->body, err);
         case 'G':
         case 'H':
-        case 'W': remote_abandon(c); return err_set(err, ST_FEATURE_NOT_SUPPORTED, "COPY is not supported on a remote connection");
+        case 'W':
+            remote_abandon(c);
+            return err_set(err, ST_FEATURE_NOT_SUPPORTED, "COPY is not supported on a remote connection");
         default: return ST_OK;
         }
     }
@@ -326,7 +380,7 @@ void remote_abandon(RemoteConnection *c)
     atomic_store(&cx->intr_masked, masked);
 }
 
-void remote_clean_up(RemoteConnection *c, const char *sql)
+void remote_begin_clean_up(RemoteConnection *c, const char *sql)
 {
     Ctx *cx = &c->session->cx;
     Error why;
@@ -340,8 +394,24 @@ void remote_clean_up(RemoteConnection *c, const char *sql)
     c->client->stream.wait_ms = REMOTE_CLEANUP_MS;
     const bool is_sent = client_send_query(c->client, str_from(sql), &why) == ST_OK;
     c->client->stream.wait_ms = -1;
-    if (!is_sent || !drain(c, REMOTE_CLEANUP_MS, true)) {
+    if (!is_sent) {
         remote_break(c);
     }
     atomic_store(&cx->intr_masked, masked);
+}
+
+void remote_end_clean_up(RemoteConnection *c)
+{
+    Ctx *cx = &c->session->cx;
+    const uint32_t masked = atomic_exchange(&cx->intr_masked, UINT32_MAX);
+    if (!drain(c, REMOTE_CLEANUP_MS, true)) {
+        remote_break(c);
+    }
+    atomic_store(&cx->intr_masked, masked);
+}
+
+void remote_clean_up(RemoteConnection *c, const char *sql)
+{
+    remote_begin_clean_up(c, sql);
+    remote_end_clean_up(c);
 }

@@ -5,6 +5,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
+#include "session/statement/foreign_tables.h"
 #include "txn/serial/serial.h"
 
 /*
@@ -74,6 +75,7 @@ ExecEnv session_exec_env(Session *s)
                      .triggers = &s->own->triggers.hooks,
                      .capture = &s->own->capture.hooks,
                      .capture_serial = feed_capture_serial(e->feed),
+                     .describe_foreign = foreign_tables_describe,
                      .tally = &s->own->changes.tally,
                      .parallel = parallel_of(s),
                      .as_of = as_of_moment(s),

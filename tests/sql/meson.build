@@ -63,6 +63,9 @@ test('sql/random_json', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_json.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
+test('sql/random_foreign', python, args: [files('random_foreign.py'), rustdb_program],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
 test('sql/random_extensions', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_extensions.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)

@@ -417,7 +417,7 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
     m->rel = m->table->rel;
     m->columns = m->rel->columns;
     m->n_columns = m->rel->n_columns;
-    if (m->rel->kind != 'r' && m->rel->kind != 'v' && m->rel->oid != b->env->refreshed) {
+    if (m->rel->kind != 'r' && m->rel->kind != 'v' && m->rel->kind != 'f' && m->rel->oid != b->env->refreshed) {
         return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
                           m->rel->kind == 'S' ? "sequence" : "materialized view", m->rel->name);
     }

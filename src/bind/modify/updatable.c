@@ -145,7 +145,7 @@ static Status automatic_events(Binder *b, const CatRelation *rel, int16_t attrib
     const char *reason;
     AstSelectStmt *q;
     bool some = false;
-    *out = rel->kind == 'r' ? BIND_EVENTS_ALL : 0;
+    *out = rel->kind == 'r' || rel->kind == 'f' ? BIND_EVENTS_ALL : 0;
     if (rel->kind != 'v' || rel->view_text == NULL) {
         return ST_OK;
     }
@@ -212,7 +212,7 @@ static Status refuse_merge(Modify *m, const CatRelation *rel)
 {
     Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
     err_detail(m->b->cx->err, "This operation is not supported for %s.",
-               rel->kind == 'm' ? "materialized views" : "sequences");
+               rel->kind == 'm' ? "materialized views" : rel->kind == 'f' ? "foreign tables" : "sequences");
     return st;
 }
 

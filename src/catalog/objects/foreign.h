@@ -21,6 +21,9 @@ enum {
     FOREIGN_CLASS_TABLE = 3118,
 };
 
+/* The size of a foreign table is known in rows. Where pages are wanted, each counts for so many. */
+enum { FOREIGN_ROWS_OF_PAGE = 100 };
+
 /* Returns whether the relation is a foreign table. */
 static inline bool cat_is_foreign(const CatRelation *rel)
 {

@@ -76,6 +76,17 @@ static bool take_name(const char **io_list, char out_name[CAT_NAME_MAX + 1])
     return *p == '\0' || (*p == ',' && p[1] != '\0');
 }
 
+bool postgres_fdw_lists_extension(const char *list, const char *name)
+{
+    char listed[CAT_NAME_MAX + 1];
+    while (*list != '\0' && take_name(&list, listed)) {
+        if (strcmp(listed, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status warn_if_missing(SysRow *r, const char *extension)
 {
     const HeapValue key = cat_text(extension);

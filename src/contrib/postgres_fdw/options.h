@@ -11,5 +11,7 @@
 
 /* Registers the kernel postgres_fdw_validator. It is a STEP_REGISTER. */
 STATUS postgres_fdw_register_validator(Ctx *cx, Engine *e);
+/* Returns whether the value of the option `extensions` has this name. */
+bool postgres_fdw_lists_extension(const char *list, const char *name);
 
 #endif

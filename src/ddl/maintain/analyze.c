@@ -9,6 +9,8 @@
  * most, each row with the same chance. The sample of a distributed table has rows of all groups.
  */
 #include "catalog/method/method.h"
+#include "catalog/objects/foreign.h"
+#include "ddl/foreign/contents.h"
 #include "ddl/maintain/analyze.h"
 
 #include <math.h>
@@ -72,7 +74,8 @@ static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t max, Arena *s
 
 /* The rows from which columns are described. */
 typedef struct ColumnRows {
-    RowSample own;
+    RowSample own;    /* of a foreign table it has no addresses, */
+    ForeignSample foreign; /* and these are its rows */
     OtherRows others; /* none, unless samples_are_gathered */
     uint32_t max;     /* rows of the sample in all groups */
     double table_rows;
@@ -286,6 +289,26 @@ static Status read_own_rows(Pass *p)
     return st;
 }
 
+static Status read_foreign_rows(Pass *p)
+{
+    Ctx *cx = p->d->cx;
+    const ForeignSample *sample = &p->rows->foreign;
+    Status st = ST_OK;
+    cx->arena = p->rows->own.scratch;
+    for (size_t i = 0; i < sample->rows.n && st == ST_OK; i++) {
+        arena_reset(cx->arena);
+        for (uint32_t k = 0; k < p->read.n; k++) {
+            p->read.values[k] = sample->rows.v[i]->values[p->physical[k]];
+        }
+        st = ctx_poll(cx);
+        if (st == ST_OK) {
+            st = take_row(p);
+        }
+    }
+    cx->arena = p->keep;
+    return st;
+}
+
 /* ---- the rows of other groups ---- */
 
 /* The table may have grown since its rows were counted. */
@@ -347,7 +370,7 @@ static Status gather_rows(Pass *p)
 
 static Status read_samples(Pass *p)
 {
-    TRY(read_own_rows(p));
+    TRY(cat_is_foreign(p->rel) ? read_foreign_rows(p) : read_own_rows(p));
     return p->rows->others.groups.n > 0 ? gather_rows(p) : ST_OK;
 }
 
@@ -369,7 +392,7 @@ static Status describe_column(Ddl *d, const CatRelation *rel, ColumnRows *rows, 
 static uint32_t pass_width(const Ddl *d, const CatRelation *rel, const ColumnRows *rows)
 {
     const double bytes = fmin(PASS_BYTES, (double)budget_surplus(d->cx->budget) / 8);
-    const double table_bytes = (double)object_page_count(txn_table_object(rel->table)) * PAGE_BYTES;
+    const double table_bytes = cat_is_foreign(rel) ? 0 : (double)object_page_count(txn_table_object(rel->table)) * PAGE_BYTES;
     const double per_value = (double)sizeof(SampleValue) + table_bytes / fmax(rows->own.table_rows, 1) / rel->n_columns;
     return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + bytes / (per_value * (room_of(rows) + 1)));
 }
@@ -692,6 +715,13 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
         most = target > most ? target : most;
     }
     io->max = most * ROWS_PER_ENTRY;
+    if (cat_is_foreign(rel)) {
+        TRY(foreign_sample_read(d, rel, io->max, &io->foreign));
+        io->table_rows = io->foreign.table_rows;
+        io->own = (RowSample){.n = (uint32_t)io->foreign.rows.n, .table_rows = io->table_rows, .scratch = scratch};
+        TRY(describe_columns(d, rel, io, targets, &joints, false));
+        return catalog_set_statistics(d->cx, d->v, rel->oid, (uint32_t)fmin(ceil(io->table_rows / FOREIGN_ROWS_OF_PAGE), INT32_MAX), (float)io->table_rows);
+    }
     TRY(choose_rows(d, rel, io->max, scratch, &io->own));
     const double own_rows = io->table_rows = io->own.table_rows;
     TRY(gathers ? add_other_groups(d, rel, io) : ST_OK);
@@ -713,8 +743,9 @@ Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
     strbuf_init(&rows.found, d->cx->budget);
     Status st = describe_table(d, rel, columns, &scratch, &rows);
     strbuf_done(&rows.found);
+    foreign_sample_done(&rows.foreign);
     arena_done(&scratch);
-    if (st == ST_OK) {
+    if (st == ST_OK && !cat_is_foreign(rel)) {
         table_counts_analyzed(d->s, rel->oid, rows.table_rows, columns->count == 0);
     }
     return st;

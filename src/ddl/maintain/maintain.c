@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "catalog/method/method.h"
+#include "catalog/objects/foreign.h"
 #include "ddl/ddl_int.h"
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
@@ -119,9 +120,13 @@ static Status check_columns(Ddl *d, const CatRelation *rel, const AstNames *colu
 }
 
 /* What is no table, or not ours, is skipped with a warning. */
-static bool may_maintain(Ddl *d, const CatRelation *rel, const char *verb)
+static bool may_maintain(Ddl *d, const CatRelation *rel, bool vacuums)
 {
-    if (!cat_is_table(rel)) {
+    const char *verb = vacuums ? "vacuum" : "analyze";
+    if (cat_is_foreign(rel) && session_is_automatic(d->s)) {
+        return false;
+    }
+    if (!cat_is_table(rel) && (vacuums || !cat_is_foreign(rel))) {
         session_notice(d->s, "WARNING", ST_WARNING, NULL,
                        "skipping \"%s\" --- cannot %s non-tables or special system tables", rel->name, verb);
         return false;
@@ -274,7 +279,7 @@ static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel,
         TRY(skips ? ST_OK : try_lock(m, leaf->oid, leaf->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips));
         if (!skips) {
             TRY(ddl_open_oid(d, leaf->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &leaf));
-            TRY(may_maintain(d, leaf, m->vacuum ? "vacuum" : "analyze") ? maintain_table(m, leaf, columns) : ST_OK);
+            TRY(may_maintain(d, leaf, m->vacuum) ? maintain_table(m, leaf, columns) : ST_OK);
             TRY(ddl_again(d, leaf->oid, &leaf));
         }
         rows += leaf->partitioning == NULL && leaf->stat_rows > 0 ? leaf->stat_rows : 0;
@@ -294,7 +299,7 @@ static Status maintain_one(void *arg, Oid oid)
     static const AstNames all_columns = {0};
     const CatRelation *rel = NULL;
     Status st = ddl_again(d, oid, &rel); /* whose table it is, before anybody waits for us */
-    if (st == ST_OK && !may_maintain(d, rel, m->vacuum ? "vacuum" : "analyze")) {
+    if (st == ST_OK && !may_maintain(d, rel, m->vacuum)) {
         return ST_OK;
     }
     const LockMode mode = m->analyze ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_SHARE;
@@ -374,7 +379,7 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
             continue;
         }
         TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
-        if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
+        if (may_maintain(d, rel, q->is_vacuum)) {
             TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, r->relation->inherit)
                                           : maintain_table(m, rel, &r->columns));
             if (rel->partitioning == NULL && rel->n_children > 0 && r->relation->inherit &&

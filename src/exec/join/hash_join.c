@@ -133,7 +133,8 @@ static STATUS link_filters(JoinState *s)
     }
     for (uint32_t i = 0; i < s->n_keys && !join_keeps_left(s) && !s->left_keys.is_volatile; i++) {
         const Expr *key = s->node->left_keys.exprs[i];
-        if (runtime_keys_suit(&key->type) && (s->node->null_equal == NULL || !s->node->null_equal[i])) {
+        const bool suits = runtime_keys_suit(&key->type) || s->op->exec->plan->reads_foreign;
+        if (suits && (s->node->null_equal == NULL || !s->node->null_equal[i])) {
             TRY(runtime_filter_link(s->op, key, &s->filters[i]));
         }
     }
@@ -577,6 +578,10 @@ static STATUS end_build(JoinState *s)
         return ST_OK;
     }
     s->has_kept_table = s->keeps_table;
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        s->filters[i].table = &s->table;
+        s->filters[i].table_column = i;
+    }
     return shared_tasks_run(s->op->exec, count_finishing_threads(s), 1 + s->n_keys, finish_table, s);
 }
 

@@ -10,7 +10,9 @@
 #include "base/testing/code_paths.h"
 #include "base/sort.h"
 #include "base/try.h"
+#include "exec/foreign/foreign.h"
 #include "exec/long_values/outlet.h"
+#include "plan/scan/member_scan.h"
 #include "txn/deferred.h"
 
 #define ROW_SOURCE_IDS 0xF0000000u
@@ -48,11 +50,45 @@ static void limit_targets(Routing *r)
     }
 }
 
+static bool is_scanned(const Routing *r, uint32_t member)
+{
+    for (const MemberUse *use = r->op->exec->plan->member_uses; use != NULL; use = use->next) {
+        for (uint32_t i = 0; i < use->n_planned; i++) {
+            if (use->pruning.hierarchy->members[use->planned[i]].rel->oid == r->h->members[member].rel->oid) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A later query of the foreign table would see the rows that have moved there, and change them again. */
+static Status may_write_foreign(const WriteTarget *t, const CatRelation *rel)
+{
+    Error *err = t->routing->op->exec->cx->err;
+    if (t->routing->op->node->kind == PHYSICAL_MERGE_INTO) {
+        const Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
+        err_detail(err, "This operation is not supported for foreign tables.");
+        return st;
+    }
+    if (t->role == TARGET_ADOPTS && is_scanned(t->routing, t->member)) {
+        return err_set(err, ST_FEATURE_NOT_SUPPORTED, "cannot route tuples into foreign table to be updated \"%s\"",
+                       rel->name);
+    }
+    return ST_OK;
+}
+
 static Status open_target(WriteTarget *t)
 {
     Op *top = t->routing->op;
+    const CatRelation *rel = t->routing->h->members[t->member].rel;
+    if (cat_is_foreign(rel)) {
+        TRY(may_write_foreign(t, rel));
+    }
     TRY(target_plan(t));
-    const OpClass *class = t->node.kind == PHYSICAL_MERGE_INTO ? &op_merge_into : &op_modify;
+    const OpClass *class = cat_is_foreign(rel)                   ? &op_foreign_modify
+                           : t->node.kind == PHYSICAL_MERGE_INTO ? &op_merge_into
+                                                                 : &op_modify;
     void *state = arena_alloc0(&t->arena, class->state_bytes);
     if (state == NULL) {
         return ctx_nomem(top->exec->cx, class->state_bytes);
@@ -294,8 +330,7 @@ static Status deal_old_rows(Routing *r)
         const Tid tid = vec_is_null(tids, row) ? TID_NONE : *(const Tid *)vec_at(tids, row);
         if (tid.v != 0 && r->h->n_members > 1 && !page_eq(tid_page(tid), page)) {
             page = tid_page(tid);
-            TRY(hierarchy_member_at(r->op->exec->cx, r->op->exec->env->txn, physical_written_hierarchy(node), tid,
-                                    &member));
+            TRY(exec_member_at(r->op->exec, physical_written_hierarchy(node), tid, &member));
             ASSERT(member != MEMBER_NONE);
         }
         r->sorted[r->n_rows++] = (uint64_t)(tid.v != 0 ? member : 0) << 16 | row;
@@ -386,6 +421,9 @@ uint64_t routing_row_fed(const Op *op)
     const Routing *r = op->state;
     if (r->in == NULL) {
         return UINT64_MAX;
+    }
+    if (r->current != NULL && r->current->op.class == &op_foreign_modify) {
+        return UINT64_MAX; /* a batch fails as a whole */
     }
     if (r->current == NULL) {
         return r->batch.failed != NULL ? expr_error_row(r->batch.failed->state) : r->stray;

@@ -23,6 +23,9 @@ typedef struct RuntimeFilter {
     bool is_outrun;      /* chunk after chunk beats the bound: the best rows seem to lie at the table's end */
     uint32_t run;        /* how often the owner has started over */
     double scan_cost;    /* of the scans that listen; 0 = there are none */
+    /* For scans of foreign tables, whatever `kind` is: a join's whole hash table, and the key's column. NULL = not now. */
+    const Tuples *table;
+    uint32_t table_column;
 } RuntimeFilter;
 
 /* A scan's column that a filter is about. */
@@ -32,13 +35,15 @@ typedef struct RuntimeLink {
     uint32_t column;
     /* The filter passes through a join's right side, whose hash table may be kept for later runs. */
     bool first_run_only;
+    bool is_for_foreign_only; /* no scan of pages or files can test a key of this type */
 } RuntimeLink;
 
 /* ---- link.c ---- */
 
 /*
  * Traces `value`, an expression over the owner's left child, down to the scans that it comes from, and attaches
- * `filter` to them. Sets filter->scan_cost. Call it when the owner is opened.
+ * `filter` to them. Sets filter->scan_cost. Call it when the owner is opened. A join's key that does not suit
+ * runtime_keys_suit goes only to foreign scans.
  */
 STATUS runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter);
 /*
@@ -69,12 +74,16 @@ bool scan_wants_count(const Op *scan);
 
 /* Returns whether join keys of this type can make a filter. They must be stored as integers of 2, 4 or 8 bytes. */
 bool runtime_keys_suit(const ValueType *type);
+static inline bool tuple_is_null(const Tuples *t, uint32_t column, const char *tuple)
+{
+    return t->columns[column].nulls && (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) != 0;
+}
 /* Reads an integer `column` that is `bytes` wide from tuple `number` into *out_value. Returns false if it is NULL. */
 static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes, uint32_t number, int64_t *out_value)
 {
     const char *tuple = tuple_at(t, number);
     *out_value = key_filter_load(tuple + t->columns[column].at, bytes);
-    return !t->columns[column].nulls || (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) == 0;
+    return !tuple_is_null(t, column, tuple);
 }
 /* The least and the greatest of such values; min > max if there is none. */
 typedef struct KeyRange {

@@ -150,4 +150,5 @@ void runtime_keys_clear(RuntimeFilter *f, Budget *budget)
 {
     free_words(&f->keys, budget);
     f->kind = RUNTIME_NOTHING_YET;
+    f->table = NULL;
 }

@@ -5,11 +5,13 @@
  * expressions too, which must be evaluated for every row.
  */
 #include "base/try.h"
+#include "exec/foreign/foreign.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/runtime/filter.h"
 #include "os/thread.h"
 #include "plan/cost/cost_model.h"
+#include "plan/scan/member_scan.h"
 
 typedef struct Way {
     RuntimeLink link;
@@ -76,9 +78,22 @@ static Status add_link(Way *w, Op *scan, uint32_t column, double cost)
     return ST_OK;
 }
 
+static bool has_foreign_member(const Physical *scan)
+{
+    const Hierarchy *h = scan->u.members->hierarchy;
+    bool has = false;
+    for (uint32_t i = 0; i < h->n_members && !has; i++) {
+        has = cat_is_foreign(h->members[i].rel);
+    }
+    return has;
+}
+
 static Status arrive(Way *w, Op *scan, uint32_t column)
 {
     const double cost = scan->node->cost.total - scan->node->cost.startup;
+    if (w->link.is_for_foreign_only) {
+        return scan->class == &op_member_scan && has_foreign_member(scan->node) ? add_link(w, scan, column, 0) : ST_OK;
+    }
     return cost < op_threshold(scan, WORTH_SCAN_FILTER) ? ST_OK : add_link(w, scan, column, cost);
 }
 
@@ -86,7 +101,7 @@ static Status arrive(Way *w, Op *scan, uint32_t column)
 static Status wait_for_fallback(Way *w, Op *loop, uint32_t column)
 {
     const PhysicalJoin *j = &loop->node->u.join;
-    const bool pays = w->widens && j->restarts && j->fallback != NULL &&
+    const bool pays = w->widens && !w->link.is_for_foreign_only && j->restarts && j->fallback != NULL &&
                       j->fallback->right->cost.total >= op_threshold(loop, WORTH_FALLBACK_FILTER);
     return pays ? add_link(w, loop, column, COST_FALLBACK_SCAN) : ST_OK;
 }
@@ -128,6 +143,9 @@ static Status follow(Way *w, Op *op, uint32_t column)
         return node->u.scan.attributes[column] > 0 && !is_volatile(&node->u.scan.filter) ? arrive(w, op, column)
                                                                                          : ST_OK;
     }
+    if (op->class == &op_foreign_scan) {
+        return foreign_gives_table_rows(node->u.foreign) ? add_link(w, op, column, 0) : ST_OK;
+    }
     if (op->class == &op_member_scan || op->class == &op_source_scan) {
         return arrive(w, op, column);
     }
@@ -149,6 +167,7 @@ static Status follow(Way *w, Op *op, uint32_t column)
 Status runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter)
 {
     Way w = {.link.filter = filter, .arena = op_arena(owner), .widens = owner->node->kind == PHYSICAL_HASH_JOIN};
+    w.link.is_for_foreign_only = w.widens && !runtime_keys_suit(&value->type);
     TRY(follow_expr(&w, owner->child[0], value));
     filter->scan_cost = w.scan_cost;
     return ST_OK;

@@ -8,6 +8,7 @@
 #include "base/minmax.h"
 #include "base/testing/code_paths.h"
 #include "base/try.h"
+#include "exec/foreign/foreign.h"
 #include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"
 #include "plan/scan/member_scan.h"
@@ -91,8 +92,7 @@ static Status prune(Op *op, Members *s)
 static Status choose_pinned(Op *op, Members *s, const ExecPinned *pin)
 {
     uint32_t member = MEMBER_NONE;
-    TRY(pin->tid.v != 0 ? hierarchy_member_at(op->exec->cx, op->exec->env->txn, s->plan->hierarchy, pin->tid, &member)
-                        : ST_OK);
+    TRY(pin->tid.v != 0 ? exec_member_at(op->exec, s->plan->hierarchy, pin->tid, &member) : ST_OK);
     if (member != MEMBER_NONE && s->plan->scan_of[member] != MEMBER_NONE) {
         s->chosen[s->n_chosen++] = s->plan->scan_of[member];
     }

@@ -92,7 +92,9 @@ static STATUS lock_row(Op *op, const Chunk *in, uint32_t row, bool *out_locked, 
     read_tids(op, in, row);
     for (uint32_t i = 0; i < op->node->u.lock.n; i++) {
         Outcome outcome = LOCKED;
-        TRY(s->pins[i].tid.v != 0 ? lock_one(op, i, &s->pins[i], &outcome) : ST_OK);
+        if (s->pins[i].tid.v != 0 && !tid_is_foreign(s->pins[i].tid)) { /* a foreign scan has locked its rows */
+            TRY(lock_one(op, i, &s->pins[i], &outcome));
+        }
         if (outcome == SKIPPED) {
             return ST_OK;
         }

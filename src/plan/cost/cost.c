@@ -6,6 +6,7 @@
 #include "bind/range/source.h"
 #include "os/thread.h"
 #include "plan/facts.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/joint.h"
 #include "plan/scan/members.h"
 #include "plan/plan_int.h"
@@ -20,6 +21,8 @@ void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, 
     const Hierarchy *h = p->planning_member ? NULL : hierarchy_of(p->plan->statement, r);
     if (h != NULL) {
         members_size(p, h, &pages, &rows);
+    } else if (cat_is_foreign(r)) {
+        foreign_table_size(p, r, &pages, &rows);
     } else if (p->statistics != NULL) {
         p->statistics->relation(p->statistics->arg, r, &pages, &rows);
     }

@@ -58,6 +58,8 @@
 #define COST_RADIUS_INDEX 0.25     /* reading the whole index for it, of a scan of the table */
 #define COST_RADIUS_ROW 6.0        /* a row that it measures, of one in such a scan */
 #define COST_FILE_ROW 2            /* decoding a row of a file, of cpu_tuple_cost */
+#define COST_FOREIGN_QUERY 100.0   /* a query of a foreign table, unless its wrapper knows better */
+#define COST_FOREIGN_ROW 0.2       /* a row that such a query transfers */
 #define COST_SENT_ROW 2.0          /* a row that travels between groups, of cpu_tuple_cost */
 #define COST_REQUEST 500           /* a request to a group, of a row that travels */
 #define COST_UNSENT_ROW 0.1        /* a row that a group only reads, of one that travels */

@@ -6,6 +6,7 @@
 #include "os/thread.h"
 #include "plan/box_condition.h"
 #include "plan/explain/explain_int.h"
+#include "plan/foreign/foreign_scan.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/scan_nearest.h"
 #include "plan/scan/source_scan.h"
@@ -338,6 +339,20 @@ static void put_index_only(Explain *x, const Physical *n)
         strbuf_puts(x->out, "Index Only: true\n");
     } else {
         explain_bool(x, "Index Only", true);
+    }
+}
+
+/* The text has the constants of the statement. */
+static void put_foreign_plan(Explain *x, const ForeignPlan *plan)
+{
+    if (plan->text == NULL || (plan->is_verbose && !x->o->verbose) || x->o->hides_constants) {
+        return;
+    }
+    if (is_text(x)) {
+        explain_indent(x);
+        strbuf_printf(x->out, "%s: %s\n", plan->label, plan->text);
+    } else {
+        explain_text(x, plan->label, plan->text);
     }
 }
 
@@ -870,6 +885,9 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     }
     TRY(put_output(x, n));
     TRY(put_conditions(x, &s));
+    if (s.node->kind == PHYSICAL_FOREIGN_SCAN) {
+        put_foreign_plan(x, &s.node->u.foreign->plan);
+    }
     put_methods(x, &s);
     put_usage(x, s.top);
     for (const Physical *part = s.top;; part = part->left) {

@@ -2,6 +2,7 @@
  * plan/explain/explain_title.c: what PostgreSQL calls our nodes.
  */
 #include "plan/explain/explain_int.h"
+#include "plan/foreign/foreign_scan.h"
 #include "plan/window_hashed.h"
 #include "plan/scan/member_scan.h"
 #include "plan/scan/past_scan.h"
@@ -67,6 +68,13 @@ bool explain_is_empty_scan(const Physical *n)
            is_never_true(n->left->u.scan.condition);
 }
 
+static Title foreign_title(ForeignCommand command)
+{
+    static const char *const texts[] = {"Foreign Scan", "Foreign Update", "Foreign Delete"};
+    static const char *const operations[] = {"Select", "Update", "Delete"};
+    return (Title){.type = "Foreign Scan", .text = texts[command], .operation = operations[command]};
+}
+
 Title explain_title(const Physical *n)
 {
     static const char *const operations[] = {"Insert", "Update", "Delete"};
@@ -106,6 +114,7 @@ Title explain_title(const Physical *n)
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:
     case PHYSICAL_MERGE_JOIN: return join_title(n);
+    case PHYSICAL_FOREIGN_SCAN: return foreign_title(n->u.foreign->query.command);
     case PHYSICAL_SET_OPERATION: return set_title(n->u.set_operation.kind);
     case PHYSICAL_DISTINCT: return distinct_title(n);
     case PHYSICAL_AGGREGATE:
@@ -144,6 +153,10 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
         *out_name = n->u.past->table->relation->name;
         *out_alias = n->u.past->table->alias;
         break;
+    case PHYSICAL_FOREIGN_SCAN:
+        *out_name = n->u.foreign->query.relation->rel->name;
+        *out_alias = n->u.foreign->alias;
+        break;
     case PHYSICAL_ROUTE: *out_name = n->u.route->logical->relation->name; break;
     case PHYSICAL_MODIFY: *out_name = n->u.modify.relation->name; break;
     case PHYSICAL_MERGE_INTO:
@@ -175,6 +188,7 @@ static const CatRelation *relation_of(const Physical *n)
 {
     return physical_is_scan(n) ? n->u.scan.relation
            : n->kind == PHYSICAL_PAST_SCAN                                ? n->u.past->table->relation
+           : n->kind == PHYSICAL_FOREIGN_SCAN ? n->u.foreign->query.relation->rel
            : n->kind == PHYSICAL_ROUTE                                    ? n->u.route->logical->relation
            : n->kind == PHYSICAL_MODIFY                                   ? n->u.modify.relation
            : n->kind == PHYSICAL_MERGE_INTO                               ? n->u.merge_into.relation

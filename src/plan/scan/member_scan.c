@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "base/minmax.h"
+#include "plan/foreign/foreign_int.h"
 #include "plan/order.h"
 #include "plan/scan/members.h"
 
@@ -29,7 +30,9 @@ typedef struct Scanning {
 static void member_size(const Planner *p, const Member *m, double *out_pages, double *out_rows)
 {
     *out_pages = *out_rows = 0;
-    if (p->statistics != NULL && m->rel->partitioning == NULL) {
+    if (cat_is_foreign(m->rel)) {
+        foreign_table_size(p, m->rel, out_pages, out_rows);
+    } else if (p->statistics != NULL && m->rel->partitioning == NULL) {
         p->statistics->relation(p->statistics->arg, m->rel, out_pages, out_rows);
     }
 }
@@ -279,6 +282,7 @@ static Status build_scans(Scanning *s, const PlanOrder *order)
         Rel member;
         TRY(enter_member(s, i, &member));
         TRY(build_scan(p, &member, &s->conds, order != NULL ? &share : NULL, &s->plan.scans[i].node));
+        foreign_note_member(s->plan.scans[i].node, s->chosen[i]);
         scan_of[s->chosen[i]] = s->plan.n_scans++;
     }
     produce_by(p, s->r->l);
@@ -350,6 +354,7 @@ Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, const Pl
         Rel member;
         TRY(enter_member(&s, 0, &member));
         TRY(build_scan(p, &member, &s.conds, order, out));
+        foreign_note_member(*out, s.chosen[0]);
         produce_by(p, r->l);
         return note_use(&s);
     }

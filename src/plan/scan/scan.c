@@ -1,6 +1,7 @@
 /*
  * plan/scan/scan.c: how a table is read: page by page, by an index, or by a set of TIDs; and which conditions are tested where.
  */
+#include "plan/foreign/foreign_int.h"
 #include "plan/scan/members.h"
 #include "plan/scan/scan.h"
 
@@ -522,6 +523,9 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
     if (r->l->u.scan.hierarchy != NULL) {
         return build_members(p, r, conds, order, out);
     }
+    if (cat_is_foreign(r->l->u.scan.relation)) {
+        return foreign_build_scan(p, r, conds, order, out);
+    }
     Exprs placed = {0};
     bool never = false;
     Match m = {0};
@@ -540,6 +544,10 @@ Status scan_price(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder 
 {
     if (r->l->u.scan.hierarchy != NULL) {
         return members_scan_price(p, r, conds, order, out, out_by_index);
+    }
+    if (cat_is_foreign(r->l->u.scan.relation)) {
+        *out_by_index = false;
+        return foreign_scan_price(p, r, conds, out);
     }
     Exprs placed = {0};
     bool never = false;

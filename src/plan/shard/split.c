@@ -2,6 +2,7 @@
  * plan/shard/split.c: from a bound statement to the plan of its coordinator (see split.h).
  */
 #include "base/guard.h"
+#include "catalog/objects/foreign.h"
 #include "plan/sample.h"
 #include "plan/shard/cutter.h"
 #include "plan/shard/session_functions.h"
@@ -46,7 +47,9 @@ static Status survey_node(TreeWalk *w, const Logical *l)
     Cutter *c = w->c;
     const bool cuts = c->options->rows == SPLIT_ALL;
     c->survey.may_go_whole &= l->kind != LOGICAL_INPUT && l->kind != LOGICAL_SOURCE;
+    c->survey.may_go_whole &= l->kind != LOGICAL_SCAN || !cat_is_foreign(l->u.scan.relation);
     if (l->kind == LOGICAL_MODIFY) {
+        c->survey.may_go_whole &= !cat_is_foreign(l->u.modify.relation);
         c->survey.needs_groups |= cuts && site_is_remote(spread_of_target(c, l->u.modify.relation).site);
     }
     for (uint32_t i = 0; l->kind == LOGICAL_LOCK && i < l->u.lock.n; i++) {

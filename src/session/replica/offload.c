@@ -58,7 +58,7 @@ static bool may_go(const Session *s, const Portal *p)
     }
     for (uint32_t i = 0; i < l->n_relations; i++) {
         const CatRelation *rel = l->relations[i];
-        if (rel->oid < OID_FIRST_NORMAL || rel->persistence != 'p' || rel->kind == 'S') {
+        if (rel->oid < OID_FIRST_NORMAL || rel->persistence != 'p' || rel->kind == 'S' || rel->kind == 'f') {
             return false;
         }
     }

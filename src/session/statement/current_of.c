@@ -96,7 +96,7 @@ Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *ou
         return err_set(&s->error, ST_INVALID_CURSOR_STATE, "cursor \"%s\" is not positioned on a row", cursor);
     }
     ObjId object = rel->object.id;
-    const Tid tid = p->places[place];
+    const Tid tid = tid_is_foreign(p->places[place]) ? TID_NONE : p->places[place];
     TRY(tid.v != 0 && p->plan->logical->hierarchies != NULL ? txn_object_of(&s->cx, s->txn, tid, &object) : ST_OK);
     *out_tid = object.v == rel->object.id.v ? tid : TID_NONE; /* otherwise it stands on another partition's row */
     return ST_OK;

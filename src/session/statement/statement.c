@@ -8,6 +8,7 @@
 #include "session/access/authors.h"
 #include "session/in_use.h"
 #include "session/planning.h"
+#include "session/statement/foreign_tables.h"
 #include "settings/value.h"
 
 #include "catalog/rights/membership.h"
@@ -530,6 +531,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
         .column = column_statistics,
         .key = key_statistics,
         .joint = joint_statistics,
+        .describe_foreign = foreign_tables_describe,
         .may_read = l->late_env != NULL ? may_read : NULL,
         .facts = use->hides_values ? NULL : &s->facts, /* without them no index is probed for a value */
         .snapshot = txn_snapshot_ts(s->txn),

@@ -70,8 +70,10 @@ typedef struct Block {
     uint32_t settings_level; /* what settings_begin_level was told last */
     uint64_t serial;         /* rises with each transaction, rollback to a savepoint and definition (S6) */
     bool has_defined;        /* some transaction of the session has run definitions */
-    Txn *last_txn;           /* one that has ended, of which the next is made */
-    Lsn gate; /* the LSN that must be durable before a reply (session_gate), apart from the running transaction */
+    struct ForeignTransactions
+        *foreign;  /* of postgres_fdw (statement/foreign_tables.h); NULL until it first connects */
+    Txn *last_txn; /* one that has ended, of which the next is made */
+    Lsn gate;      /* the LSN that must be durable before a reply (session_gate), apart from the running transaction */
 } Block;
 
 /* Raises the LSN that must be durable before the client is answered to at least `gate`. */

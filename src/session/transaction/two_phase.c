@@ -16,6 +16,7 @@
 #include "session/engine/part.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
+#include "session/statement/foreign_tables.h"
 #include "txn/snapshot.h"
 
 static void gate_answer(Session *s)
@@ -81,6 +82,9 @@ static Status prepare(Session *s, Str gid, const Portal *keep, const TxnMarking 
     TRY(references_settle_deferred(s));
     TRY(hidden_rows_check(s));
     TRY(may_prepare(s));
+    if (s->own->block.foreign != NULL) {
+        TRY(s->own->block.foreign->before_prepare(s));
+    }
     TRY(marking == NULL ? audit_before_prepare(s) : audit_before_commit(s));
     portals_drop(s, 0, keep);
     strbuf_init(&sections, &s->budget);

@@ -11,6 +11,7 @@
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 #include "session/plan_cache/validation.h"
+#include "session/statement/foreign_tables.h"
 #include "settings/value.h"
 #include "session/transaction/two_phase.h"
 #include "settings/compatibility.h"
@@ -176,6 +177,9 @@ static void ended(Session *s, bool committed)
     if (UNLIKELY(s->own->cluster.coordinator != NULL)) {
         distribution(s)->transaction_ended(s, committed);
     }
+    if (UNLIKELY(b->foreign != NULL)) {
+        b->foreign->ended(s);
+    }
     forget_savepoints(s, 0);
     references_end(s);
     capture_end(s, committed);
@@ -273,6 +277,9 @@ Status block_commit(Session *s, const Portal *keep)
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(s->engine->replica != NULL) ? note_announcement(s) : held;
     held = UNLIKELY(own->guard.failed) ? guard_error(&s->cx) : held; /* of a destructor, which cannot report it */
+    if (UNLIKELY(b->foreign != NULL) && held == ST_OK) {
+        held = b->foreign->before_commit(s);
+    }
     if (held != ST_OK) {
         block_abort(s, keep);
         return held;
@@ -341,6 +348,9 @@ static Status undo_since(Session *s, const Savepoint *point)
     }
     if (UNLIKELY(s->own->cluster.participant != NULL)) {
         distribution(s)->note_undo(s, point->number);
+    }
+    if (UNLIKELY(s->own->block.foreign != NULL)) {
+        s->own->block.foreign->roll_back_to(s, point->number);
     }
     const Status st = txn_rollback_to(&s->cx, s->txn, &point->txn);
     catalog_rolled_back(&s->view);

@@ -10,6 +10,10 @@
 static const FnRow functions[] = {
     VOLATILE(0, "postgres_fdw_handler", "postgres_fdw_handler", OID_FDW_HANDLER, NO_ARGS),
     VOLATILE(1, "postgres_fdw_validator", "postgres_fdw_validator", OID_VOID, ARGS(OID_TEXT_ARRAY, OID_OID)),
+    FUNCTION(2, "postgres_fdw_get_connections", 'v', FN_STRICT | FN_RETSET, "postgres_fdw_get_connections", OID_RECORD,
+             NO_ARGS, WITH_OUTPUTS("oo", "server_name,valid", OID_TEXT, OID_BOOL), .rows = 1000),
+    VOLATILE(3, "postgres_fdw_disconnect", "postgres_fdw_disconnect", OID_BOOL, ARGS(OID_TEXT)),
+    VOLATILE(4, "postgres_fdw_disconnect_all", "postgres_fdw_disconnect_all", OID_BOOL, NO_ARGS),
 };
 
 const Extension postgres_fdw_extension = {.name = "postgres_fdw",

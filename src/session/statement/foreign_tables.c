@@ -1,0 +1,45 @@
+/*
+ * session/statement/foreign_tables.c: see foreign_tables.h.
+ */
+#include "session/statement/foreign_tables.h"
+
+#include "session/core.h"
+#include "session/engine/part.h"
+
+static const ForeignWrapper *wrapper_of(const Engine *e, const char *handler)
+{
+    for (size_t i = 0; handler != NULL && i < e->modules->n_parts; i++) {
+        const ForeignWrapper *wrapper = e->modules->parts[i]->foreign_wrapper;
+        if (wrapper != NULL && strcmp(wrapper->handler, handler) == 0) {
+            return wrapper;
+        }
+    }
+    return NULL;
+}
+
+Status foreign_tables_describe(Ctx *cx, Arena *arena, const CatRelation *rel, Oid role, ForeignRelation *out_relation)
+{
+    Session *s = cx->session;
+    ForeignRelation relation = {.rel = rel, .role = role};
+    ASSERT(cat_is_foreign(rel));
+    /* A participant ends its transaction on the word of a coordinator, which knows nothing of other servers. */
+    if (s == NULL || session_is_participant(s)) {
+        const Status st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                                  "foreign table \"%s\" cannot be used on behalf of a session elsewhere", rel->name);
+        err_hint(cx->err, "Connect to the node that leads the home group, or name the foreign table itself.");
+        return st;
+    }
+    if (as_of_applies(s)) {
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "foreign table \"%s\" cannot be read while as_of is set",
+                       rel->name);
+    }
+    TRY(catalog_foreign_table(cx, &s->view, arena, rel, &relation.table));
+    TRY(catalog_foreign_server(cx, &s->view, arena, relation.table.server, &relation.server));
+    relation.wrapper = wrapper_of(s->engine, relation.server.handler);
+    if (relation.wrapper == NULL) {
+        return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "foreign-data wrapper \"%s\" has no handler",
+                       relation.server.wrapper_name);
+    }
+    *out_relation = relation;
+    return ST_OK;
+}
