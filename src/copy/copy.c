@@ -241,13 +241,29 @@ static const ByteEncoding *database_encoding(const Copy *c)
     return sees_characters ? byte_encoding(ENC_LATIN1) : facts->database_encoding;
 }
 
+void copy_init_buffers(Copy *c)
+{
+    Budget *budget = c->s->cx.budget;
+    strbuf_init(&c->in.buffer, budget);
+    strbuf_init(&c->in.sent.lines, budget);
+    arena_init(&c->in.batch, budget, 4096);
+    strbuf_init(&c->to.out, budget);
+    strbuf_init(&c->to.value, budget);
+    strbuf_init(&c->to.converted, budget);
+}
+
+void copy_init_converter(Copy *c)
+{
+    c->converts = !copy_is_binary(c) &&
+                  converter_init_for(&c->converter, c->o.encoding, database_encoding(c), c->s->cx.budget);
+}
+
 static Status open(Copy *c, const AstCopyStmt *q, Str text)
 {
     AstNode *tree = c->from ? (AstNode *)(uintptr_t)&q->node : q->query;
     TRY(copy_read_options(c->s, q, text, &c->o));
     TRY(may_use_files(c, q));
-    c->converts = !copy_is_binary(c) &&
-                  converter_init_for(&c->converter, c->o.encoding, database_encoding(c), c->s->cx.budget);
+    copy_init_converter(c);
     if (q->filename.p != NULL) {
         c->file = arena_strndup(c->s->cx.arena, q->filename.p, q->filename.len);
         if (c->file == NULL) {
@@ -279,12 +295,7 @@ Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
         return ctx_nomem(&s->cx, sizeof *c);
     }
     *c = (Copy){.s = s, .from = stmt->is_from, .has_where = stmt->where != NULL};
-    strbuf_init(&c->in.buffer, s->cx.budget);
-    strbuf_init(&c->in.sent.lines, s->cx.budget);
-    arena_init(&c->in.batch, s->cx.budget, 4096);
-    strbuf_init(&c->to.out, s->cx.budget);
-    strbuf_init(&c->to.value, s->cx.budget);
-    strbuf_init(&c->to.converted, s->cx.budget);
+    copy_init_buffers(c);
     Status st = open(c, stmt, text);
     if (st != ST_OK) {
         copy_free(c);
@@ -408,6 +419,20 @@ static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
     *out_name = slash == NULL ? c->file : slash + 1;
     return folder != NULL ? vfs_open_dir(c->s->cx.budget, folder, false, &c->s->error, out_vfs)
                           : ctx_nomem(&c->s->cx, len);
+}
+
+Status copy_open_source(Copy *c, Vfs **out_folder, File **out_file)
+{
+    const char *name = "";
+    Status st = open_folder(c, &name, out_folder);
+    if (st == ST_OK) {
+        st = vfs_open(*out_folder, name, FILE_READONLY, &c->s->error, out_file);
+    }
+    if (st != ST_FILE_NOT_FOUND) {
+        return st;
+    }
+    err_clear(&c->s->error);
+    return fail(c, st, "could not open file \"%s\" for reading: No such file or directory", c->file);
 }
 
 /*

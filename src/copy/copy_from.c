@@ -134,6 +134,10 @@ Status copy_feed(Copy *c)
     if (in->rows.count == 0) {
         return ST_OK;
     }
+    if (c->exec == NULL) {
+        in->is_paused = true;
+        return ST_OK;
+    }
     TRY(give_to_plan(c, &in->rows));
     TRY(in->sent.row_at != NULL ? note_sent(c) : ST_OK);
     c->rows = exec_rows_changed(c->exec);
@@ -274,6 +278,10 @@ static Status take_row(Copy *c, Str line)
         if (i == n) {
             return fail_line(c, line, "missing data for column \"%s\"", c->columns[n].name);
         }
+        if (UNLIKELY(c->columns[i].flags & COPY_UNWANTED)) {
+            vec_set_null(&in->rows.columns[i], in->rows.count);
+            continue;
+        }
         Str text = in->fields[i].text;
         bool is_marker = false;
         TRY(UNLIKELY(c->o.marker.p != NULL) ? take_marker(c, line, i, &is_marker) : ST_OK);
@@ -331,7 +339,7 @@ static Status take_lines(Copy *c, bool last)
 {
     CopyFrom *in = &c->in;
     CopyLines *l = &in->lines;
-    while (!l->ended && in->at < in->buffer.len) {
+    while (!l->ended && !in->is_paused && in->at < in->buffer.len) {
         size_t len, next;
         const char *p = in->buffer.p + in->at;
         Status st = copy_line_end(l, p, in->buffer.len - in->at, last, &len, &next);
@@ -358,6 +366,9 @@ static Status take_tuples(Copy *c, bool last)
     while (!in->trailer_seen) {
         size_t next;
         bool is_row;
+        if (in->is_paused) {
+            return ST_OK;
+        }
         Status st = copy_binary_row(c, in->buffer.p + in->at, in->buffer.len - in->at, last, &next, &is_row);
         if (st == ST_WOULD_BLOCK) {
             return ST_OK;
@@ -419,10 +430,28 @@ static Status take_portion(Copy *c, Str portion, bool last)
     return st == ST_CHARACTER_NOT_IN_REPERTOIRE || st == ST_UNTRANSLATABLE_CHARACTER ? conversion_error(c, st) : st;
 }
 
+Status copy_buffer_portion(Copy *c, Str portion, bool last)
+{
+    compact(&c->in);
+    copy_inspect_portion(c, portion);
+    return take_portion(c, portion, last);
+}
+
+Status copy_take_buffered(Copy *c, bool last)
+{
+    return c->o.format == COPY_BINARY ? take_tuples(c, last) : take_lines(c, last);
+}
+
+void copy_resume(Copy *c)
+{
+    c->in.is_paused = false;
+    chunk_reset(&c->in.rows);
+    arena_reset(&c->in.batch);
+}
+
 Status copy_write(Copy *c, const char *data, size_t len)
 {
     CopyFrom *in = &c->in;
-    bool binary = c->o.format == COPY_BINARY;
     c->progress.bytes_done += len;
     copy_show_progress(c);
     if (c->o.format == COPY_PARQUET) {
@@ -434,7 +463,7 @@ Status copy_write(Copy *c, const char *data, size_t len)
         TRY(take_portion(c, (Str){data, n}, false));
         data += n;
         len -= n;
-        TRY(binary ? take_tuples(c, false) : take_lines(c, false));
+        TRY(copy_take_buffered(c, false));
         compact(in);
     }
     return ST_OK;
@@ -470,7 +499,7 @@ Status copy_from_open(Copy *c)
     ValueType *types = ARENA_ARRAY(cx->arena, ValueType, width + 1u);
     in->fields = ARENA_ARRAY(cx->arena, CopyField, c->n_columns + 1u);
     in->row_at = ARENA_ARRAY(cx->arena, CopyRowAt, c->env.vector_size);
-    const bool routes = exec_routes(c->exec);
+    const bool routes = c->exec != NULL && exec_routes(c->exec);
     in->sent.row_at = routes ? ARENA_ARRAY(cx->arena, CopyRowAt, c->env.vector_size) : NULL;
     if (types == NULL || in->fields == NULL || in->row_at == NULL || (routes && in->sent.row_at == NULL)) {
         return ctx_nomem(cx, c->n_columns * sizeof *types);
@@ -484,7 +513,7 @@ Status copy_from_open(Copy *c)
     }
     in->lines = (CopyLines){.o = &c->o, .err = &c->s->error, .number = 1, .first = 1};
     TRY(c->o.ignore_errors ? copy_skip_open(c) : ST_OK);
-    in->ahead_from_line = copy_ahead_first_line(c);
+    in->ahead_from_line = c->exec != NULL ? copy_ahead_first_line(c) : UINT64_MAX;
     return chunk_init(&in->rows, types, width, c->env.vector_size, cx->arena) ? ST_OK : ctx_nomem(cx, c->n_columns);
 }
 

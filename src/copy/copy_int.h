@@ -10,6 +10,7 @@
  *   copy_skip.c     ON_ERROR ignore: rows that are left out
  *   copy_hint.c     hints and warnings that name why a file does not load as meant
  *   copy_reroute.c  partitions of a dump that had another order of text
+ *   copy_file.c     the rows of a file without an INSERT, for file_fdw
  *   copy_parquet.c  Parquet files -> chunks
  *   copy_to.c       chunks of a query -> rows of text, CSV, binary; Parquet
  */
@@ -51,7 +52,7 @@ typedef struct CopyOptions {
 STATUS copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOptions *out);
 
 /* Flags of a column. */
-enum { COPY_FORCE_QUOTE = 1, COPY_FORCE_NOT_NULL = 2, COPY_FORCE_NULL = 4 };
+enum { COPY_FORCE_QUOTE = 1, COPY_FORCE_NOT_NULL = 2, COPY_FORCE_NULL = 4, COPY_UNWANTED = 8 };
 
 /* How a column's text is read: integers here, everything else by type_in. */
 typedef enum CopyReader { COPY_READ_TYPE, COPY_READ_I16, COPY_READ_I32, COPY_READ_I64, COPY_READ_TEXT } CopyReader;
@@ -156,6 +157,7 @@ typedef struct CopyFrom {
     CopySent sent;
     bool asked;        /* the plan has asked for rows */
     bool plan_ended;
+    bool is_paused;    /* there is no plan, and `rows` waits for the caller (copy_file.c) */
     Arena batch;       /* scratch of type_in */
     struct CopyAhead *ahead;  /* NULL: no line has been read ahead */
     uint64_t ahead_from_line; /* UINT64_MAX: none is to be */
@@ -205,6 +207,21 @@ STATUS copy_take_line(Copy *c, Str line);
 STATUS copy_feed(Copy *c); /* inserts in.rows, and empties it */
 STATUS copy_to_open(Copy *c);
 void copy_to_done(Copy *c);
+
+/* ---- what a COPY shares with copy_file.c ---- */
+
+/* Prepares the buffers of a Copy whose session is set. After that, copy_from_done and copy_to_done may be called. */
+void copy_init_buffers(Copy *c);
+/* Prepares the conversion from or to the encoding that the options name. */
+void copy_init_converter(Copy *c);
+/* Opens c->file for reading. The caller frees what is not NULL, also after a failure. */
+STATUS copy_open_source(Copy *c, Vfs **out_folder, File **out_file);
+/* Converts a portion of the input and appends it to the buffer. */
+STATUS copy_buffer_portion(Copy *c, Str portion, bool last);
+/* Makes rows of the whole lines or tuples in the buffer, until there is none or the reader pauses. */
+STATUS copy_take_buffered(Copy *c, bool last);
+/* Forgets the rows of a reader that has paused. */
+void copy_resume(Copy *c);
 
 /* ---- copy_value.c ---- */
 

@@ -54,6 +54,9 @@ Status copy_skip_open(Copy *c)
     if (ids == NULL || types == NULL || c->in.skip.domains == NULL) {
         return ctx_nomem(cx, c->n_columns * sizeof *types);
     }
+    if (c->plan == NULL) {
+        return ST_OK;
+    }
     /* The node above the input computes the columns' values: the INSERT, or a projection if there is a WHERE. */
     const Logical *above = plan_logical(c->plan)->query->root;
     while (above->left->kind != LOGICAL_INPUT) {

@@ -25,6 +25,7 @@ wire_scripts = [
   'test_damage',
   'test_data_sets',
   'test_dblink',
+  'test_file_fdw',
   'test_foreign_data',
   'test_definitions_in_use',
   'test_definitions_of_18',
