@@ -168,6 +168,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(DROP_TABLESPACE_STMT, DropTablespaceStmt, ddl_drop_tablespace, "DROP TABLESPACE", NULL, 0) \
     X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
     X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
+    X(IMPORT_SCHEMA_STMT, ImportSchemaStmt, ddl_import_schema, "IMPORT FOREIGN SCHEMA", NULL, 0) \
     X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \
     X(MOVE_ALL_STMT, MoveAllStmt, ddl_move_all, "ALTER TABLE", move_all_name, 0) \
     X(REASSIGN_OWNED_STMT, ReassignOwnedStmt, ddl_reassign_owned, "REASSIGN OWNED", NULL, 0) \

@@ -25,6 +25,7 @@ ddl_sources = files(
   'extension/row.c',
   'extension/script.c',
   'extension/shipped_versions.c',
+  'foreign/import.c',
   'foreign/options.c',
   'foreign/server.c',
   'foreign/table.c',

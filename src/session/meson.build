@@ -107,6 +107,7 @@ session_sources = files(
   'statement/cursor_layout.c',
   'statement/direct.c',
   'statement/explain.c',
+  'statement/foreign_import.c',
   'statement/foreign_tables.c',
   'statement/frame.c',
   'statement/frame_query.c',

@@ -103,7 +103,7 @@ static Status warn_if_missing(SysRow *r, const char *extension)
 static Status is_extension_list(SysRow *r, const ForeignOption *option)
 {
     for (const char *list = option->value; *list != '\0';) {
-        char name[CAT_NAME_MAX + 1];
+        char name[CAT_NAME_MAX + 1] = "";
         if (!take_name(&list, name)) {
             return sys_fail(r, ST_INVALID_PARAMETER_VALUE,
                             "parameter \"extensions\" must be a list of extension names");

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "contrib/postgres_fdw/import.h"
 #include "contrib/postgres_fdw/link.h"
 #include "contrib/postgres_fdw/options.h"
 #include "contrib/validator.h"
@@ -136,5 +137,7 @@ static Status register_functions(Ctx *cx, Engine *e)
     return pgfdw_register_functions(cx, e);
 }
 
-const Contrib postgres_fdw_contrib = {
-    .part = {.foreign_wrapper = &wrapper, .steps[STEP_REGISTER] = register_functions, .session_ends = links_end}};
+const Contrib postgres_fdw_contrib = {.part = {.foreign_wrapper = &wrapper,
+                                               .foreign_importer = &POSTGRES_FDW_IMPORTER,
+                                               .steps[STEP_REGISTER] = register_functions,
+                                               .session_ends = links_end}};

@@ -72,6 +72,11 @@ STATUS foreign_table_takes(Ddl *d, const CatRelation *rel, const AstAlterTableCm
 /* Fails with 0A000 for a kind of constraint that foreign tables cannot have. */
 STATUS foreign_table_admit_constraint(Ddl *d, const AstConstraint *c);
 
+/* ---- import.c ---- */
+
+/* Executes IMPORT FOREIGN SCHEMA. */
+STATUS ddl_import_schema(Ddl *d, const AstImportSchemaStmt *q);
+
 /* ---- ddl/table/ddl_table.c ---- */
 
 /* Executes CREATE FOREIGN TABLE. */

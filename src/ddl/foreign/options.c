@@ -5,7 +5,7 @@
 #include "ddl/foreign/foreign.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/steps.h"
-#include "session/core.h"
+#include "session/statement/script.h"
 
 typedef struct OptionList {
     ForeignOption *v; /* has room for all that the statement may add */
@@ -77,34 +77,13 @@ static Status put_call(Ddl *d, Oid validator, Oid class_id, StrBuf *sql)
     return sql->failed ? ctx_nomem(d->cx, sql->len) : ST_OK;
 }
 
-static Status plan_and_execute(Session *s, Frame *f, Statement *call, const ExprParam *options)
-{
-    FrameCounts unwanted;
-    Plan *plan = NULL;
-    TRY(frame_plan(f, call, &plan));
-    const Status st = frame_execute(f, plan, options, 1, NULL, &unwanted);
-    plan_drop(s, plan);
-    return st;
-}
-
-static Status run_in_frame(Session *s, Frame *f, Str sql, const ExprParam *options)
-{
-    Source *source = NULL;
-    TRY(source_own(s, sql, &source));
-    const Status st = plan_and_execute(s, f, &source->statements[0], options);
-    source_release(s, source);
-    return st;
-}
-
 /* The options are a parameter, so that no statement text contains a password. */
 static Status call_validator(Ddl *d, Oid validator, Oid class_id, const HeapValue *options, StrBuf *sql)
 {
     const Str array = cat_get_str(options);
     const ExprParam param = {.value.str = strview_make(array.p, (uint32_t)array.len)};
-    Frame *f = NULL;
     TRY(put_call(d, validator, class_id, sql));
-    TRY(frame_push(d->s, &(FrameOptions){.internal = true}, &f));
-    return frame_pop(f, run_in_frame(d->s, f, strbuf_str(sql), &param));
+    return script_run_own(d->s, strbuf_str(sql), &param, 1);
 }
 
 static Status validate(Ddl *d, Oid validator, Oid class_id, const HeapValue *options)
@@ -119,7 +98,7 @@ static Status validate(Ddl *d, Oid validator, Oid class_id, const HeapValue *opt
 Status foreign_change_options(Ddl *d, Oid class_id, Oid validator, const AstList *changes, HeapValue *io_options)
 {
     ForeignOptions old;
-    HeapValue array;
+    HeapValue array = {0};
     TRY(foreign_options_read(d->cx, d->cx->arena, io_options, &old));
     const size_t n_max = (size_t)old.n + changes->count;
     OptionList options = {ARENA_ARRAY(d->cx->arena, ForeignOption, n_max + 1), old.n};

@@ -41,6 +41,7 @@ typedef struct NameChange {
 typedef struct EnginePart {
     const struct IndexMethod *index_methods;                          /* for catalog_add_methods, before recovery */
     const struct ForeignWrapper *foreign_wrapper;                     /* plan/foreign/wrapper.h */
+    const struct ForeignImporter *foreign_importer;                   /* session/statement/foreign_import.h */
     Status (*prepare)(Engine *e, const EngineOptions *o, Error *err); /* the settings are read; before all steps */
     Status (*steps[ENGINE_STEPS])(Ctx *cx, Engine *e);
 

@@ -107,3 +107,38 @@ Status script_run(Session *s, const Script *script)
     TRY(frame_pop(frame, st));
     return session_prepare(s);
 }
+
+Status script_run_nested(Session *s, Str text)
+{
+    struct OidTape *tape = s->view.oid_tape;
+    Frame *frame = NULL;
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_AS_CLIENT}, &frame));
+    s->view.oid_tape = NULL;
+    const Status st = run_statements(frame, &(Script){.text = text});
+    s->view.oid_tape = tape;
+    TRY(frame_pop(frame, st));
+    return session_prepare(s);
+}
+
+static Status plan_and_execute(Frame *f, Statement *statement, const ExprParam *params, uint32_t n_params)
+{
+    FrameCounts unwanted;
+    Plan *plan = NULL;
+    TRY(frame_plan(f, statement, &plan));
+    const Status st = frame_execute(f, plan, params, n_params, NULL, &unwanted);
+    plan_drop(f->session, plan);
+    return st;
+}
+
+Status script_run_own(Session *s, Str text, const ExprParam *params, uint32_t n_params)
+{
+    Frame *frame = NULL;
+    Source *source = NULL;
+    TRY(frame_push(s, &(FrameOptions){.internal = true}, &frame));
+    Status st = source_own(s, text, &source);
+    if (st == ST_OK) {
+        st = plan_and_execute(frame, &source->statements[0], params, n_params);
+        source_release(s, source);
+    }
+    return frame_pop(frame, st);
+}
