@@ -232,6 +232,7 @@ def values_and_passwords_stay_out():
     c.query("alter role ann password 'hush1'; comment on table t is $x$hush2$x$ -- hush3")
     c.query("do $$ begin alter role ann password 'hush4'; insert into t values (987654321, E'hush5'); end $$")
     assert state(c, "alter role nobody password 'hush6'") and state(c, "insert into t values ('hush7')")
+    assert state(c, "create user mapping for ann server nowhere options (password 'hush0')")
     assert web.query(shared, "select $1::text", ["hush8"]).status == 200
     assert login_state(lambda: shared.connect(work_mem="hush9"))
     text = b"".join(lines(shared.data))

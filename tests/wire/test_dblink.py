@@ -87,7 +87,8 @@ def cursors_share_a_transaction():
 def a_query_runs_in_the_background():
     c = connect()
     result = "select * from dblink_get_result('a') t (a text)"
-    expect(c, "select pg_advisory_lock(1), dblink_send_query('a', 'select pg_advisory_xact_lock(1); select 2; table no')",
+    expect(c,
+           "select pg_advisory_lock(1), dblink_send_query('a', 'select pg_advisory_xact_lock(1); select 2; table no')",
            "|1")
     expect(c, "select dblink_is_busy('a'), dblink_send_query('a', 'select'), pg_advisory_unlock(1)", "1|0|t")
     wait_until(lambda: value(c, "select dblink_is_busy('a')") == "0")
@@ -154,7 +155,8 @@ def passwords_stay_out_of_the_log_and_the_statistics():
     c = SERVER.connect()
     c.query("set log_statement = 'all'; create server quiet foreign data wrapper dblink_fdw")
     c.query(f"create user mapping for public server quiet options (user 'u', password '{SECRET}')")
-    c.query(f"""alter user mapping for public server quiet options (set "password" '{SECRET}', sslpassword '{SECRET}')""")
+    c.query(f"""alter user mapping for public server quiet options (set "password" '{SECRET}',
+                                                                    sslpassword '{SECRET}')""")
     fails(c, f"alter user mapping for public server quiet options (password '{SECRET}')", "42710")
     for target in f"{HERE} password={SECRET} odd", f"postgres://nobody:{SECRET}@127.0.0.1:{SERVER.port}/postgres":
         fails(c, f"select dblink_exec('{target}', 'reset all')", "08001")

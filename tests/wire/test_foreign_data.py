@@ -1,10 +1,11 @@
-"""The definitions of foreign data in dumps, copies of databases, other groups and the tools for damage.
+"""The definitions of foreign data in dumps, copies of databases, other groups and the tools for damage; their import.
 
     tests/wire/test_foreign_data.py PROGRAM
 """
 import subprocess
 import sys
 
+import manual
 import tap
 from answers import expect, fails, rows
 from server import Server
@@ -32,6 +33,12 @@ def run(*command, text=None):
 
 def address(server, database):
     return f"host={server.host} port={server.port} user=postgres dbname={database}"
+
+
+def loopback(server):
+    return f"""create server here foreign data wrapper postgres_fdw
+                   options (host '127.0.0.1', port '{server.port}', dbname 'postgres');
+               create user mapping for current_user server here"""
 
 
 def dump(server, database):
@@ -105,10 +112,59 @@ def all_groups_get_the_definitions():
         fails(c, "create foreign table part partition of spread default server s", "0A000", "distributed")
         fails(c, "select rustdb_distribute('p', 'k')", "42809")
         fails(c, "select rustdb_replicate_table('f')", "42809")
-        c.query("drop extension postgres_fdw cascade")
+        c.query(loopback(server) + "; create schema copy")
+        c.query("import foreign schema public limit to (near) from server here into copy")
+        c.query("alter table copy.near add more int; drop extension postgres_fdw cascade")
         assert rows(c, "select from pg_foreign_table") == []
+
+
+def a_schema_is_imported():
+    def imported(clauses):
+        c.query(f"drop schema if exists copy cascade; create schema copy; import foreign schema far {clauses}")
+        return rows(c, """
+            select concat_ws(' ', relname, attname, format_type(atttypid, atttypmod),
+                             nullif(attcollation, 0)::regcollation, nullif(attnotnull, false),
+                             nullif(attgenerated, ''), pg_get_expr(adbin, adrelid))
+            from pg_class c left join pg_attribute on attrelid = c.oid and attnum > 0
+            left join pg_attrdef on adrelid = c.oid and adnum = attnum
+            where relnamespace = 'copy'::regnamespace order by relname, attnum""")
+
+    with Server(sys.argv[1]) as server:
+        c = server.connect()
+        c.query(f"""
+            create extension postgres_fdw; {loopback(server)}; create schema far; create type far.mood as enum ('ok');
+            create table far."It's" (gone int, "A b" int not null default 4, t varchar(3) collate "C",
+                                     g int generated always as ("A b" * 2) stored, m far.mood[]);
+            alter table far."It's" drop gone; insert into far."It's" (t) values ('x'); create table far.bare ();
+            create table far.p (k int) partition by list (k); create table far.part partition of far.p default;
+            create view far.v as select 1 as one""")
+        assert imported("from server here into copy") == [
+            "It's A b integer t", 'It\'s t character varying(3) "C"', 'It\'s g integer s ("A b" * 2)',
+            "It's m far.mood[]", "bare", "p k integer", "v one integer"]
+        expect(c, 'table copy."It\'s"', "4|x|8|")
+        assert imported("""limit to ("It's", part, missing) from server here into copy options (import_default 'true',
+                           import_collate 'false', import_generated 'false', import_not_null 'false')""") == [
+            "It's A b integer 4", 'It\'s t character varying(3) "default"', "It's g integer", "It's m far.mood[]",
+            "part k integer"]
+        assert imported("""except ("It's", p) from server here into copy""") == ["bare", "v one integer"]
+        fails(c, "import foreign schema far from server here into copy", "42P07")
+        expect(c, "select count(*) from pg_foreign_table", "2")
+        fails(c, "import foreign schema nowhere from server here into copy", "HV00Q")
+        fails(c, "import foreign schema far from server here into nowhere", "3F000")
+        fails(c, "import foreign schema far from server here into copy options (odd 'true')", "HV00D")
+        c.query("create foreign data wrapper plain; create server idle foreign data wrapper plain; create role ann")
+        fails(c, "import foreign schema far from server idle into copy", "55000")
+        fails(c, "set local role ann; import foreign schema far from server here into copy", "42501", "server")
+        c.query("grant usage on foreign server here to ann")
+        fails(c, "set local role ann; import foreign schema far from server here into copy", "42501", "schema")
+
+
+def the_examples_of_the_manual_run():
+    with Server(sys.argv[1]) as server:
+        manual.run("FOREIGN_DATA.md", server)
 
 
 if __name__ == "__main__":
     tap.run(definitions_survive_a_dump_a_copy_and_a_crash, maintenance_passes_over_foreign_partitions,
-            event_triggers_name_the_objects, all_groups_get_the_definitions)
+            event_triggers_name_the_objects, all_groups_get_the_definitions, a_schema_is_imported,
+            the_examples_of_the_manual_run)

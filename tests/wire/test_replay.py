@@ -357,6 +357,10 @@ def logins_pass_and_no_password_is_recorded():
                   "select 'host=h password=g-secret', 'postgres://u:h-secret@h/d'",
                   "select $$host=h password=i-secret$$, E'it\\'s', $c$pwd = j-secret$c$, 'pass'\n'word=k-secret'",
                   "do $$ begin perform $c$host=h password=l-secret$c$; end $$",
+                  "create foreign data wrapper w; create server s foreign data wrapper w",
+                  "create user mapping for r server s options (password 'm-secret', sslpassword 'n-secret')",
+                  "alter user mapping for r server s options (set \"password\" 'o-secret')",
+                  "drop foreign data wrapper w cascade",
                   "select 'kept' as password, 'create user'")
     data = file.read_bytes()
     assert b"secret" not in data and b"'kept' as password" in data and file.stat().st_mode & 0o777 == 0o600, data

@@ -9,13 +9,12 @@ enum { OBJECT, MAPPING, OPTIONS, ADDITIONS, REMOVALS, IS_VISIBLE };
 
 /* IS_VISIBLE repeats the condition under which pg_user_mappings shows the options. */
 static const char MAPPINGS[] =
-    "SELECT format('USER MAPPING %s SERVER %s', usename, m.srvname), format('FOR %s SERVER %I', CASE umuser WHEN 0 THEN"
-    " 'PUBLIC' ELSE quote_ident(usename) END, m.srvname), umoptions, (SELECT string_agg(format('ADD %I %L', "
-    "option_name,"
-    " option_value), ', ') FROM pg_options_to_table(umoptions)), (SELECT string_agg(format('DROP %I', option_name), ', "
-    "')"
-    " FROM pg_options_to_table(umoptions)), current_setting('is_superuser')::bool OR CASE WHEN umuser = 0 THEN"
-    " pg_has_role(srvowner, 'USAGE') ELSE usename = current_user AND has_server_privilege(srvid, 'USAGE') END"
+    "SELECT format('USER MAPPING %s SERVER %s', usename, m.srvname),"
+    " format('FOR %s SERVER %I', CASE umuser WHEN 0 THEN 'PUBLIC' ELSE quote_ident(usename) END, m.srvname), umoptions,"
+    " (SELECT string_agg(format('ADD %I %L', option_name, option_value), ', ') FROM pg_options_to_table(umoptions)),"
+    " (SELECT string_agg(format('DROP %I', option_name), ', ') FROM pg_options_to_table(umoptions)),"
+    " current_setting('is_superuser')::bool OR CASE WHEN umuser = 0 THEN pg_has_role(srvowner, 'USAGE')"
+    " ELSE usename = current_user AND has_server_privilege(srvid, 'USAGE') END"
     " FROM pg_user_mappings m JOIN pg_foreign_server s ON s.oid = srvid";
 
 static const char *text_or_empty(const char *text)

@@ -127,6 +127,7 @@ void dblink_release(Session *s, Dblink *link)
 static void remove_link(Session *s, Dblink **place)
 {
     Dblink *link = *place;
+    ASSERT(link != NULL);
     *place = link->next;
     link_free(s, link);
 }
@@ -231,7 +232,7 @@ Status dblink_disconnect(Session *s, Frame *f, RoutineCall *call)
 Status dblink_get_connections(Session *s, Frame *f, RoutineCall *call)
 {
     uint32_t n = 0, n_named = 0;
-    HeapValue array;
+    HeapValue array = {0};
     (void)f;
     for (const Dblink *link = s->own->dblinks; link != NULL; link = link->next) {
         n++;
