@@ -98,3 +98,8 @@ create index concurrently spaced_n on spaced (n) tablespace pg_default
 reindex (tablespace fast) index concurrently spaced_n
 create index concurrently spaced_again on spaced (n) tablespace fast
 create domain needed int constraint is_given not null; create publication with_generated with (publish_generated_columns = stored)
+create extension file_fdw; create server files foreign data wrapper file_fdw; alter server files version '2'
+create user mapping for public server files; grant usage on foreign server files to public
+create foreign table filed (a int options (force_null 'true')) server files options (filename '/nowhere', format 'csv')
+alter foreign table filed add b text not null default 'x', options (add header 'true')
+create foreign data wrapper spare options (a '1'); alter foreign data wrapper spare rename to idle; drop foreign data wrapper idle
