@@ -27,6 +27,8 @@ wire_scripts = [
   'test_dblink',
   'test_file_fdw',
   'test_foreign_data',
+  'test_postgres_fdw',
+  'test_postgres_fdw_failures',
   'test_definitions_in_use',
   'test_definitions_of_18',
   'test_descriptors',
