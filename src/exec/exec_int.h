@@ -71,6 +71,7 @@ struct Op {
     struct ExecAgain *again; /* again.c */
     struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
     bool skips_filter; /* a SEQ_SCAN that is to give the rows for any values of parameters (repeat/keyed_scan.h) */
+    bool is_sampled;   /* a SEQ_SCAN or MEMBER_SCAN that is to read in random order (scan/random_order.h) */
     const struct RuntimeLink *runtime_links; /* of a scan: the filters of operators above it (runtime/filter.h) */
     uint32_t n_unread; /* without a parent: so many last columns of its chunks may keep references to long values */
     bool may_pause; /* op_next of this root answers EXEC_BLOCKED at the end of a turn, and continues at the next call (switch/meter.h) */
@@ -198,6 +199,14 @@ static inline void op_scan_range(Op *source, ScanRange range)
 {
     source->range = range;
     source->has_range = true;
+}
+/* Makes the scan at the bottom of `op`, which has not started, read in random order. */
+static inline void op_mark_sampled(Op *op)
+{
+    while (op->child[0] != NULL) {
+        op = op->child[0];
+    }
+    op->is_sampled = true;
 }
 /* The members that a started MEMBER_SCAN is going to read. */
 uint32_t member_scan_count(const Op *op);

@@ -83,6 +83,7 @@ exec_sources = files(
   'runtime/parameter_tests.c',
   'runtime/scan_tests.c',
   'runtime/top_bound.c',
+  'scan/random_order.c',
   'scan/scan.c',
   'scan/scan_reads.c',
   'scan/seq_scan.c',

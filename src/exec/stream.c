@@ -353,6 +353,7 @@ static Status limit_values(Op *op)
     }
     if (st == ST_OK && UNLIKELY(limits_time(op))) {
         s->deadline_us = os_monotonic_us() + sample_time_flip((int64_t)s->left);
+        op_mark_sampled(op);
     }
     s->known = st == ST_OK;
     return st;

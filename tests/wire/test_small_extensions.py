@@ -108,6 +108,19 @@ def system_time_stops_the_scan():
     fails(here, "drop extension tsm_system_time", "2BP01")
 
 
+def system_time_reads_in_random_order():
+    here.query("""create table parted (n int) partition by range (n); create table low partition of parted
+        for values from (0) to (60000); create table high partition of parted default;
+        insert into parted select generate_series(1, 90000)""")
+    for change in ("delete from parted where n between 1000 and 40000", "vacuum freeze parted"):
+        here.query(change)
+        for table in ("low", "parted"):
+            totals = f"select count(*), sum(n), min(n), max(n) from {table}"
+            assert cells(here, totals + " tablesample system_time (1e9)") == cells(here, totals)
+        firsts = {int(value(here, "select n from parted tablesample system_time (1e9) limit 1")) for _ in range(60)}
+        assert len(firsts) > 2 and min(firsts) < 60000 <= max(firsts)
+
+
 def a_dump_restores_into_postgres():
     script = subprocess.run(["pg_dump", f"host=127.0.0.1 port={ours.port} user=postgres"], capture_output=True,
                             check=True).stdout
@@ -140,4 +153,5 @@ with server.Server(sys.argv[1]) as ours:
     same("create role clerk", *(f"create extension {name}" for name in ("isn", "lo", "intagg", "tsm_system_time")))
     tap.run(product_numbers_are_read_and_written_alike, product_numbers_serve_as_keys,
             lo_manage_removes_what_rows_let_go, intagg_collects_and_enumerates, system_time_stops_the_scan,
-            a_dump_restores_into_postgres, the_versions_of_postgres_give_the_built_in_one)
+            system_time_reads_in_random_order, a_dump_restores_into_postgres,
+            the_versions_of_postgres_give_the_built_in_one)

@@ -11,6 +11,7 @@
 #include "exec/foreign/foreign.h"
 #include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"
+#include "exec/scan/random_order.h"
 #include "plan/scan/member_scan.h"
 
 enum { KEPT_BYTES_MAX = 2 * 1024 * 1024, PASSING_ARENA_BYTES = 16 * 1024 };
@@ -110,8 +111,9 @@ static Status choose(Op *op, Members *s)
     if (s->plan->prunes_when_run && s->plan->n_scans > 0) {
         return prune(op, s);
     }
+    const RandomOrder order = random_order(op->is_sampled ? s->plan->n_scans : 0);
     for (; s->n_chosen < s->plan->n_scans; s->n_chosen++) {
-        s->chosen[s->n_chosen] = s->n_chosen;
+        s->chosen[s->n_chosen] = op->is_sampled ? random_order_at(&order, s->n_chosen) : s->n_chosen;
     }
     return ST_OK;
 }
@@ -142,6 +144,9 @@ static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pas
     TRY(st);
     (*out)->n_unread = scan->node->n_columns;
     (*out)->may_pause = true;
+    if (op->is_sampled) {
+        op_mark_sampled(*out);
+    }
     return runtime_filters_inherit(op, *out, scan->columns, op_arena(*out));
 }
 

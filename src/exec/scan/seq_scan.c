@@ -25,6 +25,7 @@
 #include "exec/long_values/outlet.h"
 #include "exec/runtime/filter.h"
 #include "exec/scan/frozen_scan.h"
+#include "exec/scan/random_order.h"
 #include "exec/scan/scan.h"
 #include "os/thread.h"
 #include "storage/object/rowless.h"
@@ -62,6 +63,9 @@ typedef struct SeqScan {
     uint32_t page, n_pages;
     /* Once it has turned round, the pages first_left..end_left-1 are read after page..n_pages-1, in stretches from their end. */
     uint32_t first_left, end_left, stretch_pages;
+    /* A sample reads parts in random order: each page before GROUP_FIRST_ORDINAL, and each extent from there on. */
+    RandomOrder parts;
+    uint32_t n_parts_begun, sampled_pages;
     bool wants_extremes, wants_count;
     uint32_t counted; /* Q5: in this fill, and not given out yet */
     ReadAhead ahead;
@@ -392,8 +396,39 @@ static void next_stretch(SeqScan *s)
     frozen_scan_restart(&s->frozen);
 }
 
+static void begin_sample(SeqScan *s)
+{
+    const uint32_t singles = MIN(s->n_pages, GROUP_FIRST_ORDINAL);
+    s->parts = random_order(singles + (s->n_pages - singles + GROUP_PAGES - 1) / GROUP_PAGES);
+    s->n_parts_begun = 0;
+    s->sampled_pages = s->n_pages;
+    s->n_pages = 0;
+}
+
+static void next_part(SeqScan *s)
+{
+    const uint32_t part = random_order_at(&s->parts, s->n_parts_begun++);
+    const bool is_extent = part >= GROUP_FIRST_ORDINAL;
+    s->page = is_extent ? GROUP_FIRST_ORDINAL + (part - GROUP_FIRST_ORDINAL) * GROUP_PAGES : part;
+    s->n_pages = MIN(s->page + (is_extent ? GROUP_PAGES : 1), s->sampled_pages);
+    s->ahead = (ReadAhead){0};
+    frozen_scan_restart(&s->frozen);
+}
+
+/* Returns whether pages are left to read, before the scan would turn round. */
+static bool has_more_pages(const SeqScan *s)
+{
+    return s->page < s->n_pages || s->n_parts_begun < s->parts.count;
+}
+
 static Status refill(Op *op, SeqScan *s)
 {
+    if (UNLIKELY(op->is_sampled)) {
+        if (s->page >= s->n_pages && has_more_pages(s)) {
+            next_part(s);
+        }
+        return fill(op, s);
+    }
     if (s->n_rows > 0 && (s->page < s->n_pages || s->first_left < s->end_left)) {
         TRY(scan_tests_add_computed(op, &s->filter.filter, &s->tests));
     }
@@ -576,6 +611,9 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (exec_records_reads(op->exec->env, op->node->u.scan.relation)) {
             TRY(scan_record_table(op, &s->map, &s->heap));
         }
+        if (UNLIKELY(op->is_sampled)) {
+            begin_sample(s);
+        }
     }
     if (UNLIKELY(op->pauses)) {
         *out_answer = EXEC_BLOCKED;
@@ -612,7 +650,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         *out_answer = EXEC_OUTPUT;
         return ST_OK;
     }
-    if (s->n_rows == 0 && s->page < s->n_pages) { /* a short step has found no row */
+    if (s->n_rows == 0 && has_more_pages(s)) { /* a short step has found no row */
         op->out = s->view;
         op->out->count = 0;
         op->out->sel = NULL;
