@@ -166,6 +166,21 @@ def a_schema_of_version_18_moves():
     assert x.is_equal("table eighteen.parent")
 
 
+def only_text_search_gets_the_stemmers_of_version_18():
+    has_stemmers = "select count(*) from pg_extension where extname = 'stemmers_18'"
+    plain = Move("create table t (id int primary key)")
+    plain.run("start")
+    assert value(plain.here(), has_stemmers) == "0"
+    plain.here().query("create extension stemmers_18")  # as release 0.5 did
+    plain.run("finish", "--way-back")
+    plain.run("back")
+    searched = Move("create table t (id int primary key, v tsvector);"
+                    "insert into t values (1, to_tsvector('english', 'added'))")
+    searched.run("start")
+    searched.run("finish")
+    assert value(searched.here(), "select count(*) from t where v @@ to_tsquery('english', 'added')") == "1"
+
+
 def generated_columns_in_an_identity_break_no_writes():
     generated = "(a int not null, b int, g int not null generated always as (b + 1) stored"
     x = Move(f"create table keyless {generated}); create table keyed {generated}, primary key (a, g));"
@@ -509,4 +524,6 @@ with ours:
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,
             pgbench_moves_while_it_writes_and_all_are_killed, pgcopydb_clones_and_follows,
             check_warns_of_the_differences_that_the_schema_shows, event_triggers_may_rely_on_the_search_path,
-            level_0_3_minds_only_changes_of_the_source, *([a_schema_of_version_18_moves] if IS_VERSION_18 else []))
+            level_0_3_minds_only_changes_of_the_source,
+            *([a_schema_of_version_18_moves, only_text_search_gets_the_stemmers_of_version_18]
+              if IS_VERSION_18 else []))

@@ -82,6 +82,22 @@ static Status read_side(Migration *m, Endpoint *c, const ClientRows *ignored, Sc
     return ST_OK;
 }
 
+/* A target may have the stemmers of its source without needing them: release 0.5 always created the extension. */
+static void ignore_unneeded_stemmers(const Script *source, Script *io_target)
+{
+    for (size_t i = 0; i < source->n; i++) {
+        if (strcmp(source->v[i].object, STEMMERS_OBJECT) == 0) {
+            return;
+        }
+    }
+    size_t n = 0;
+    for (size_t i = 0; i < io_target->n; i++) {
+        io_target->v[n] = io_target->v[i];
+        n += strcmp(io_target->v[i].object, STEMMERS_OBJECT) != 0;
+    }
+    io_target->n = n;
+}
+
 #define LIMIT_CLAUSE " CONNECTION LIMIT "
 
 static Entry *database_entry(const Script *script)
@@ -123,6 +139,9 @@ static Status read_both(Migration *m, Definitions *d)
     rows_sort(&ignored);
     TRY(read_side(m, &m->source, &ignored, &d->source));
     TRY(read_side(m, &m->target, &ignored, &d->target));
+    if (is_postgres_18(&m->source)) {
+        ignore_unneeded_stemmers(&d->source, &d->target);
+    }
     TRY(ignore_shut_out(m, &d->target, &d->source));
     return ignore_shut_out(m, &d->source, &d->target);
 }

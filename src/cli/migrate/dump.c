@@ -138,17 +138,49 @@ Status script_of_pg_dump(Migration *m, const Address *address, const ClientRows 
                : err_set(&m->err, ST_IO_ERROR, "pg_dump of the %s has failed with status %d", address->role, status);
 }
 
+static bool uses_text_search(const Entry *e)
+{
+    static const char *const words[] = {"tsvector", "tsquery", "ts_lexize", "regconfig", "CREATE TEXT SEARCH "};
+    bool uses = false;
+    for (size_t i = 0; i < ARRAY_LEN(words) && !uses; i++) {
+        uses = strcasestr(e->sql, words[i]) != NULL;
+    }
+    return uses;
+}
+
+/*
+ * Inserts the extension with PostgreSQL 18's stemmers at `first`, if an entry from there on uses text search. Other
+ * databases do without it, because PostgreSQL cannot restore a dump that names it.
+ */
+static Status add_stemmers(Migration *m, size_t first, Script *io_script)
+{
+    const Entry stemmers = {STEMMERS_OBJECT, "CREATE EXTENSION IF NOT EXISTS stemmers_18 WITH SCHEMA pg_catalog;\n",
+                            PHASE_BEFORE_ROWS, false};
+    bool is_needed = false;
+    for (size_t i = first; i < io_script->n && !is_needed; i++) {
+        is_needed = uses_text_search(&io_script->v[i]);
+    }
+    if (!is_needed) {
+        return ST_OK;
+    }
+    if (!VEC_PUSH(io_script, stemmers)) {
+        return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+    }
+    memmove(&io_script->v[first + 1], &io_script->v[first], (io_script->n - first - 1) * sizeof stemmers);
+    io_script->v[first] = stemmers;
+    return ST_OK;
+}
+
 /* A setting may name an object of the schema. */
 Status script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, Script *io_script)
 {
-    const Entry stemmers = {"EXTENSION stemmers_18",
-                            "CREATE EXTENSION IF NOT EXISTS stemmers_18 WITH SCHEMA pg_catalog;\n", PHASE_BEFORE_ROWS,
-                            false};
     report_activity(m->report, "reading the schema", NULL, 0);
     TRY(globals_list_roles(m, c, io_script));
-    const bool is_postgres_18 = c->client->version >= 18 && c->address->postgres_version == 0;
-    TRY(!is_postgres_18 || VEC_PUSH(io_script, stemmers) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    const size_t first_dumped = io_script->n;
     TRY(script_of_pg_dump(m, c->address, ignored, io_script));
+    if (is_postgres_18(c)) {
+        TRY(add_stemmers(m, first_dumped, io_script));
+    }
     TRY(globals_list_tablespaces(m, c, io_script));
     return globals_list_settings(m, c, io_script);
 }

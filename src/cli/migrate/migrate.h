@@ -348,6 +348,13 @@ typedef struct Entry {
 } Entry;
 typedef VEC(Entry) Script;
 
+#define STEMMERS_OBJECT "EXTENSION stemmers_18"
+/* Returns whether the server is PostgreSQL 18 or later, whose stemmers RustDB has in that extension. */
+static inline bool is_postgres_18(const Endpoint *c)
+{
+    return c->client->version >= 18 && c->address->postgres_version == 0;
+}
+
 /*
  * Parses the SQL dump in `in` and appends its entries to the script. The statements in `ignored`, which is sorted, are
  * left out. The texts of the entries that these functions append are in the arenas of `m` and `c`.
