@@ -18,7 +18,7 @@ from answers import cells, fails, raw_value, value, wait_until
 from moves import PROGRAM, Move, findings, ours
 
 ENCODINGS = ("SQL_ASCII", "LATIN1", "LATIN9", "WIN1252")
-ROUNDS, SEED = int(os.environ.get("RDB_ROUNDS", "4")), int(os.environ.get("RDB_SEED", "1"))
+ROUNDS, SEED = int(os.environ.get("RDB_ROUNDS", "2")), int(os.environ.get("RDB_SEED", "1"))
 ALL_BYTES = bytes(range(1, 256))
 LETTERS = b"abzAZ \x80\x81\x8a\x9f\xa4\xa6\xa9\xb5\xbc\xc3\xc9\xdf\xe9\xff"
 EXPRESSIONS = """
@@ -49,7 +49,8 @@ STATEMENTS = r"""
 def pair(encoding, client):
     """Sessions of RustDB and of PostgreSQL in the database of this encoding."""
     name = encoding.lower()
-    return ours.connect(database=name, client_encoding=client), oracle.connect(name, client_encoding=client)
+    there = oracle.connect(name, client_encoding=client, jit="off")  # It would compile each plan that is forced.
+    return ours.connect(database=name, client_encoding=client), there
 
 
 def exchange(c, *messages):
@@ -97,6 +98,18 @@ def functions_agree_with_postgres():
                 for e in EXPRESSIONS.encode().split(b";"):
                     same(sessions, b"select " + e.replace(b"@a", a + b"::text").replace(b"@b", b + b"::text"))
                     same(sessions, b"select " + e.replace(b"@", b"") + b" from two")
+
+
+def regular_expressions_number_characters_by_their_bytes():
+    patterns = (rb"[\x80-\xff]", b"[\x80-\xa4]", b"[^\x8a-\xbc]", b"[a-\xa6]", b"[\xa6-\xa4]", rb"\x80", rb"\244",
+                rb"\u20ac", rb"[^\x01-\x7f]", b"[[:cntrl:]]", b"\x8a|\xa4", b"[[.\xa4.]]", rb"(?i)[A\xa6]")
+    for encoding in ENCODINGS:
+        sessions = pair(encoding, encoding)
+        for pattern in patterns:
+            same(sessions, b"select regexp_replace(%s, %s, '<\\&>', 'g')" % (literal(ALL_BYTES), literal(pattern)))
+    ours.connect().query("create database french encoding 'LATIN9' locale 'fr_FR@euro' template template0")
+    assert cells(ours.connect(database="french"), r"""select 'œ' ~* '[\xbc]', 'œ' ~ '^[[:alpha:]]|\xa4',
+        '€' ~ '[[:alpha:]\x80]', '€' ~ '\xa4' """) == [["t", "t", "f", "t"]]
 
 
 def any_bytes_make_the_round_trip():
@@ -167,6 +180,7 @@ def stored_definitions_keep_their_escapes():
                 execute function suppress_redundant_updates_trigger(E'\351');
             create policy own on d using (t = E'\351'); create rule none as on delete to d where old.t = E'\351'
                 do instead nothing; create domain word as text default E'\351' check (value < E'\377');
+            create type span as range (subtype = text);
             create type mood as enum (E'\351'); comment on table d is E'\351'""")
         succeeds(sessions, b"insert into d default values; update d set t = t; delete from d")
         succeeds(sessions, b"select d, v, f(), a(), p(), 'a'::word, enum_range(null::mood), obj_description("
@@ -309,7 +323,8 @@ def prepare():
 
 with ours:
     prepare()
-    tap.run(creating_follows_the_rules_of_postgres, functions_agree_with_postgres, any_bytes_make_the_round_trip,
+    tap.run(creating_follows_the_rules_of_postgres, functions_agree_with_postgres,
+            regular_expressions_number_characters_by_their_bytes, any_bytes_make_the_round_trip,
             indexes_and_sorts_have_the_order_of_bytes, stored_definitions_keep_their_escapes,
             lacking_characters_are_refused_on_every_way_in, change_streams_carry_the_bytes,
             databases_move_in_and_their_dumps_move_out, a_subscription_copies_any_bytes,

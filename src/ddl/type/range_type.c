@@ -59,7 +59,7 @@ static Status read_subtype(Ddl *d, const AstDefElem *e, CatRangeNew *range)
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "a range of %s is not supported", text);
 }
 
-/* Bounds are compared in the default order of their type, and texts by their bytes. */
+/* Bounds are compared in the default order of their type, and texts by their bytes in UTF-8. */
 static Status read_order(Ddl *d, const AstDefElem *opclass, const AstDefElem *collation, CatRangeNew *range)
 {
     const ValueType subtype = value_type_of(range->subtype);
@@ -79,7 +79,7 @@ static Status read_order(Ddl *d, const AstDefElem *opclass, const AstDefElem *co
     TRY(collation != NULL ? routine_attribute_name(d, collation, &name) : ST_OK);
     TRY(collation != NULL ? ddl_collate_clause(d, &name, &subtype, -1, &range->collation) : ST_OK);
     TRY(range->collation != 0 ? catalog_collator(d->cx, d->v, range->collation, &collator) : ST_OK);
-    return collator_order(collator) == NULL
+    return collator_order(collator) == NULL || collator->sorts_by_encoding
                ? ST_OK
                : ddl_unsupported(d, -1, "a range of texts in another order than that of collation \"C\"");
 }

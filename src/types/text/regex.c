@@ -63,6 +63,7 @@ static void take_locale(const FnCtx *fx, RegexFlags *io)
     }
     io->casing = c->casing;
     io->has_postgres_regex = c->has_postgres_regex;
+    io->encoding = byte_encoding_sorts_as_utf8(c->encoding) ? 0 : (uint8_t)byte_encoding_id(c->encoding);
     if (c->turkic && c->has_postgres_regex && c->casing == CASING_SIMPLE) {
         const Oid collation = fx->call->args[0].collation;
         io->is_turkic = collation != 0 && collation != COLLATION_DEFAULT; /* PostgreSQL makes that exception too. */

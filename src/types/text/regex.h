@@ -6,6 +6,9 @@
  *
  * A database from before format 7 lacks Collator.has_postgres_regex. Its indexes and constraints hold what PCRE2 has
  * answered, with Unicode's categories as classes. So there PCRE2 comes first wherever the engines could differ.
+ *
+ * In LATIN9 and WIN1252, ranges and escapes such as \x80 count by bytes, which are not in the order of their
+ * characters. There PostgreSQL's engine reads bytes, and PCRE2 gets no pattern that depends on their numbers.
  */
 #ifndef RDB_TYPES_REGEX_H
 #define RDB_TYPES_REGEX_H
@@ -27,6 +30,7 @@ typedef struct RegexFlags {
     uint8_t casing;       /* CollatorCasing */
     bool is_turkic;       /* I and i are not each other's case */
     bool has_postgres_regex; /* as in Collator */
+    uint8_t encoding;     /* ENC_LATIN9 or ENC_WIN1252; 0 if characters are numbered by their code points */
     bool is_earlier;      /* types/earlier_results.h */
 } RegexFlags;
 bool regex_option(char letter, RegexFlags *io); /* false: there is none of that letter */

@@ -8,6 +8,27 @@
 #include "types/text/collator.h"
 #include "types/text/regex_int.h"
 
+/* ---- the numbers of characters (regex.h) ---- */
+
+static uint32_t number_of(const RegexFlags *f, uint32_t point)
+{
+    const int byte = f->encoding != 0 ? byte_encoding_byte(byte_encoding((Encoding)f->encoding), point) : -1;
+    return byte >= 0 ? (uint32_t)byte : point;
+}
+
+static uint32_t point_of(const RegexFlags *f, uint32_t number)
+{
+    const bool is_byte = f->encoding != 0 && number <= UINT8_MAX;
+    return is_byte ? byte_encoding_point(byte_encoding((Encoding)f->encoding), (uint8_t)number) : number;
+}
+
+/* Returns SpencerHost.classes. */
+static unsigned class_set(const RegexFlags *f)
+{
+    const unsigned numbering = f->encoding == 0 ? 0 : f->encoding == ENC_LATIN9 ? 1 : 2;
+    return 6 * numbering + 2U * f->casing + f->has_postgres_regex;
+}
+
 /* ---- the host; each `arg` is the RegexPattern ---- */
 
 static void *resize(void *arg, void *block, size_t bytes)
@@ -44,12 +65,14 @@ static bool is_too_deep(void)
 
 static bool is_in_class(void *arg, SpencerClass kind, uint32_t character)
 {
-    return regex_is_in_class(&((const RegexPattern *)arg)->flags, kind, character);
+    const RegexFlags *f = &((const RegexPattern *)arg)->flags;
+    return regex_is_in_class(f, kind, point_of(f, character));
 }
 
 static uint32_t in_case(void *arg, uint32_t character, bool upper)
 {
-    return regex_in_case(&((const RegexPattern *)arg)->flags, character, upper);
+    const RegexFlags *f = &((const RegexPattern *)arg)->flags;
+    return number_of(f, regex_in_case(f, point_of(f, character), upper));
 }
 
 static void begin_call(Ctx *cx, RegexPattern *p, size_t subject_len)
@@ -75,13 +98,13 @@ static Status check_outcome(const RegexPattern *p, int outcome, const char *what
 /* ---- characters and bytes ---- */
 
 /* `out` has room for s.len + 1 characters, of which the last is zero. */
-static Status decode(Ctx *cx, Str s, uint32_t *out, size_t *out_count)
+static Status decode(Ctx *cx, const RegexFlags *f, Str s, uint32_t *out, size_t *out_count)
 {
     size_t n = 0;
     for (size_t at = 0; at < s.len;) {
         const uint8_t first = (uint8_t)s.p[at];
         unsigned bytes = 1;
-        out[n++] = first <= INT8_MAX ? first : utf8_decode(s.p + at, s.len - at, &bytes);
+        out[n++] = first <= INT8_MAX ? first : number_of(f, utf8_decode(s.p + at, s.len - at, &bytes));
         at += bytes;
         TRY(ctx_round(cx, n));
     }
@@ -97,7 +120,7 @@ static Status decode_subject(Ctx *cx, Regex *re, Str s)
         return ctx_nomem(cx, s.len * sizeof *re->decoded.v);
     }
     ASSERT(re->decoded.v != NULL);
-    TRY(decode(cx, s, re->decoded.v, &re->decoded.n));
+    TRY(decode(cx, &re->pattern->flags, s, re->decoded.v, &re->decoded.n));
     re->is_decoded = true;
     return ST_OK;
 }
@@ -138,7 +161,7 @@ static Status compile(Ctx *cx, RegexPattern *p, uint32_t *room, int *out_outcome
     size_t length = 0;
     p->host = (SpencerHost){.arg = p,
                             .is_ascii = f->casing == CASING_ASCII,
-                            .classes = 2U * f->casing + f->has_postgres_regex,
+                            .classes = class_set(f),
                             .resize = resize,
                             .release = release,
                             .state_cache_bytes = state_cache_bytes,
@@ -147,7 +170,7 @@ static Status compile(Ctx *cx, RegexPattern *p, uint32_t *room, int *out_outcome
                             .is_in_class = is_in_class,
                             .in_case = in_case};
     ASSERT(p->host.classes < SPENCER_CLASS_SETS);
-    TRY(decode(cx, (Str){p->source, p->source_len}, room, &length));
+    TRY(decode(cx, f, (Str){p->source, p->source_len}, room, &length));
     *out_outcome = spencer_compile(&p->host, room, length, options, &p->spencer);
     return p->interrupted;
 }

@@ -71,6 +71,12 @@ static void doubt_if(Translator *t, bool condition)
     t->result->is_doubtful |= condition;
 }
 
+/* Refuses a pattern that depends on the number of a character, if that is not its code point (regex.h). */
+static void use_number(Translator *t, uint32_t code)
+{
+    t->has_failed |= t->flags->encoding != 0 && code > INT8_MAX;
+}
+
 static size_t depth(const Translator *t)
 {
     return t->levels.len / sizeof(Level) - 1;
@@ -147,6 +153,9 @@ static bool fold_case(Translator *t, uint32_t code)
 {
     Bracket *b = &t->bracket;
     const uint32_t first = b->in_range ? (uint32_t)b->last : code;
+    if (b->in_range) {
+        use_number(t, first > code ? first : code);
+    }
     if (b->open) {
         b->last = b->in_range ? -1 : (int64_t)code;
         b->in_range = false;
@@ -174,6 +183,7 @@ static bool fold_case(Translator *t, uint32_t code)
 /* A character that means itself. */
 static void put_plain(Translator *t, uint32_t code)
 {
+    use_number(t, code);
     if (!fold_case(t, code)) {
         strbuf_printf(t->out, "\\x{%x}", code);
     }
@@ -272,6 +282,7 @@ static void back_reference(Translator *t)
     while (t->p < t->end && isdigit((uint8_t)*t->p)) {
         t->p++;
     }
+    use_number(t, t->p - from > 2 ? UINT8_MAX : 0);
     put_reference(t, from, (int)(t->p - from));
 }
 
@@ -381,6 +392,7 @@ static void put_named_class(Translator *t, Str name)
     }
     const NamedClass *known = named_class(name);
     begin_class(t);
+    use_number(t, str_eq(name, STR_LIT("cntrl")) ? UINT8_MAX : 0);
     if (str_eq(name, STR_LIT("digit"))) {
         put_class(t, 'd');
     } else if (!t->flags->has_postgres_regex) {

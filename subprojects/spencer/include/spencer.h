@@ -23,7 +23,7 @@ typedef enum SpencerClass {
     SPENCER_SPACE
 } SpencerClass;
 
-enum { SPENCER_CLASS_SETS = 8 }; /* SpencerHost.classes is below this. */
+enum { SPENCER_CLASS_SETS = 18 }; /* SpencerHost.classes is below this. */
 
 typedef struct SpencerHost {
     void *arg;
