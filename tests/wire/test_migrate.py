@@ -160,10 +160,10 @@ def a_schema_of_version_18_moves():
     x.run("start")
     x.there.query("update eighteen.parent set a = 9, c = 'x'; update eighteen.whole set n = 1")
     x.run("finish", "--way-back")
-    assert x.is_equal("table eighteen.parent") and dump(x.source, "-n", "eighteen") == dump(x.target, "-n", "eighteen")
+    assert x.is_equal("table eighteen.parent")
     x.here().query("update eighteen.parent set a = 10")
     x.run("back")
-    assert x.is_equal("table eighteen.parent")
+    assert x.is_equal("table eighteen.parent") and dump(x.source, "-n", "eighteen") == dump(x.target, "-n", "eighteen")
 
 
 def only_text_search_gets_the_stemmers_of_version_18():
