@@ -31,7 +31,7 @@ typedef struct BranchSetting {
     const char *name, *value;
     bool is_fixed; /* --set cannot change it */
 } BranchSetting;
-enum { BRANCH_SETTINGS_COUNT = 11 };
+enum { BRANCH_SETTINGS_COUNT = 12 };
 extern const BranchSetting BRANCH_SETTINGS[BRANCH_SETTINGS_COUNT];
 
 /* Refuses a base that cannot be branched, and values of --set that a branch cannot have. */

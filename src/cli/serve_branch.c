@@ -14,6 +14,7 @@ const BranchSetting BRANCH_SETTINGS[BRANCH_SETTINGS_COUNT] = {
     {"port", "5432", false},
     {"unix_socket_directories", "", false},
     {"log_file", "", false},
+    {"logging_collector", "off", false},   /* the files are the base's */
     {"log_min_messages", "info", false},   /* the log must name the port */
     {"key_rotation_interval", "0", false}, /* a new key would rewrite every page */
     {"archive_directory", "", true},

@@ -7,6 +7,7 @@
 #include "session/access/hidden_rows.h"
 #include "session/core.h"
 #include "session/engine/part.h"
+#include "session/log/shown_text.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
@@ -149,6 +150,9 @@ static bool begin_with_text(Session *s, Str text, bool may_have_password)
     SessionPrivate *own = s->own;
     struct Activity *a = &own->activity;
     begin_running(s);
+    if (UNLIKELY(text.len > QUERY_TEXT_BYTES)) {
+        statement_log_keep_text(s, text);
+    }
     char shown[QUERY_TEXT_BYTES];
     size_t len = text.len < QUERY_TEXT_BYTES ? text.len : QUERY_TEXT_BYTES;
     bool hide = may_have_password && text_has_password((Str){text.p, len});
@@ -430,6 +434,7 @@ void session_close(Session *s)
     }
     session_settings_free(s->settings);
     strbuf_done(&own->report);
+    strbuf_done(&own->log.long_text);
     session_free(s);
 }
 
@@ -521,6 +526,7 @@ void session_rest(Session *s)
     arena_init(&own->scratch, &s->budget, SCRATCH_BYTES);
     strbuf_done(&own->report);
     strbuf_init(&own->report, &s->budget);
+    statement_log_forget_text(s);
     budget_trim(&s->budget);
 }
 
@@ -538,7 +544,8 @@ static void begin_text(Session *s, Str text)
 Status session_submit(Session *s, const char *text, size_t len)
 {
     begin_text(s, (Str){text, len});
-    return session_leave(s, SESSION_GUARDED(s, source_cached(s, (Str){text, len}, &s->own->simple.text)));
+    const Status st = SESSION_GUARDED(s, source_cached(s, (Str){text, len}, &s->own->simple.text));
+    return session_leave_parsed(s, (Str){text, len}, st);
 }
 
 Status session_submit_with(Session *s, const char *text, size_t len, SessionValue *values, uint32_t n_values)
@@ -546,7 +553,8 @@ Status session_submit_with(Session *s, const char *text, size_t len, SessionValu
     begin_text(s, (Str){text, len});
     s->own->simple.values = values;
     s->own->simple.n_values = n_values;
-    return session_leave(s, SESSION_GUARDED(s, source_parameterized(s, (Str){text, len}, &s->own->simple.text)));
+    const Status st = SESSION_GUARDED(s, source_parameterized(s, (Str){text, len}, &s->own->simple.text));
+    return session_leave_parsed(s, (Str){text, len}, st);
 }
 
 bool portal_is_last(const Portal *p)

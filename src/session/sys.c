@@ -39,6 +39,11 @@ static Status sys_extension_directory(void *arg, Ctx *cx, const char **out_path)
     return script_directory(arg, cx, out_path);
 }
 
+static Str sys_log_directory(void *arg)
+{
+    return setting_str(((const Session *)arg)->settings, SETTING_log_directory);
+}
+
 /* ---- pg_settings ---- */
 
 static const char *const context_names[] = {
@@ -403,6 +408,7 @@ void sys_init(Session *s)
                           .last_login = sys_last_login,
                           .defined = sys_defined,
                           .extension_directory = sys_extension_directory,
+                          .log_directory = sys_log_directory,
                           .setting = sys_setting,
                           .set = sys_set,
                           .settings = sys_settings,

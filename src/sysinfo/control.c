@@ -45,14 +45,13 @@ static Status control_checkpoint(FnCtx *fx, SrfState *state, const void *const *
     SysRow r;
     ControlFacts c;
     Oid next_oid = 0;
-    char path[WAL_PATH_BYTES], xid[32];
+    char name[SYS_SEGMENT_NAME_BYTES], xid[32];
     (void)values;
     TRY(begin_with_facts(fx, &r, &c));
     TRY(catalog_peek_oid(fx->cx, r.view, &next_oid));
     const uint64_t next_xid = txn_id_or_next(r.view->txn).v + (txn_id(r.view->txn).v != 0);
     (void)snprintf(xid, sizeof xid, "%u:%u", (unsigned)(next_xid >> 32), (unsigned)next_xid);
-    wal_segment_path(c.redo_segment, path);
-    const char *name = strchr(path, '/') + 1;
+    TRY(sys_segment_name(&r, c.redo_segment, name));
     const StrView file = strview_make(name, (uint32_t)strlen(name)),
                   xid_text = strview_make(xid, (uint32_t)strlen(xid));
     const uint32_t timeline = TIMELINE, none = 0, oldest_xid = CAT_FROZEN_XID, multixact = CAT_MIN_MULTIXACT;

@@ -14,6 +14,7 @@
 #include "os/temp_list.h"
 #include "storage/wal/wal_facts.h"
 #include "storage/wal_format.h"
+#include "sysinfo/behavior.h"
 #include "types/datetime/datetime.h"
 
 enum { US_PER_SECOND = 1000000 };
@@ -150,13 +151,11 @@ static Status check_path(SysRow *r, const char *path, bool is_absolute)
     bool reads_all = false;
     TRY(catalog_object(r->cx, r->view, CAT_ROLE, r->session->role, &role));
     TRY(catalog_is_member(r->cx, r->view, r->session->role, ROLE_READ_SERVER_FILES, CAT_PRIVILEGED, &reads_all));
-    if (role.superuser || reads_all || is_within(path, vfs_root(r->session->directory))) {
+    TRY(sys_log_directory(r, &logs));
+    if (role.superuser || reads_all || is_within(path, vfs_root(r->session->directory)) ||
+        (is_absolute && is_within(path, logs))) {
         return ST_OK;
     }
-    if (is_absolute && sys_log_directory(r, &logs) == ST_OK && is_within(path, logs)) {
-        return ST_OK;
-    }
-    err_clear(r->cx->err);
     return sys_fail(r, ST_INSUFFICIENT_PRIVILEGE,
                     is_absolute ? "absolute path not allowed" : "path must be in or below the data directory");
 }
@@ -183,14 +182,41 @@ static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
 
 /* ---- the directories of the engine ---- */
 
+/* PostgreSQL's name is the timeline, which is always 1 here, and 16 digits that count the segments. */
+Status sys_segment_name(SysRow *r, uint64_t segment, char out_name[SYS_SEGMENT_NAME_BYTES])
+{
+    char path[WAL_PATH_BYTES];
+    bool is_as_in_postgres = false;
+    TRY(sys_has_behavior(r, BEHAVIOR_postgres_wal_names, &is_as_in_postgres));
+    if (is_as_in_postgres) {
+        (void)snprintf(out_name, SYS_SEGMENT_NAME_BYTES, "00000001%016llX", (unsigned long long)segment);
+    } else {
+        wal_segment_path(segment, path);
+        (void)snprintf(out_name, SYS_SEGMENT_NAME_BYTES, "%s", strchr(path, '/') + 1);
+    }
+    return ST_OK;
+}
+
+static Status add_wal_file(const Listing *l, const char *name)
+{
+    char shown[SYS_SEGMENT_NAME_BYTES];
+    uint64_t segment = 0;
+    SysFile file;
+    if (!wal_segment_number(name, &segment)) {
+        return add_file(l, name);
+    }
+    TRY(sys_segment_name(l->r, segment, shown));
+    return sys_file_facts(l->directory, name, &file) ? add_file_row(l->r->fx, l->state, shown, &file) : ST_OK;
+}
+
 static Status list_wal(FnCtx *fx, SrfState *state, const void *const *values)
 {
     SysRow r;
-    const char *directory = NULL;
+    Listing l = {.r = &r, .state = state, .shown = "wal", .may_be_missing = true, .add = add_wal_file};
     (void)values;
     TRY(sys_begin_restricted(fx, &r));
-    TRY(sys_resolve_path(&r, STR_LIT("wal"), &directory));
-    return sys_list_files(&r, state, directory);
+    TRY(sys_resolve_path(&r, str_from(l.shown), &l.directory));
+    return list_directory(&l);
 }
 
 /* The archiver keeps a position, and no files of status. Each full segment beyond it is listed as ready. */
@@ -202,10 +228,11 @@ static Status list_archive_status(FnCtx *fx, SrfState *state, const void *const 
     TRY(sys_begin_restricted(fx, &r));
     store_unarchived_segments(txn_store(catalog_txns(r.view->catalog)), &first, &end);
     for (uint64_t segment = first; segment < end; segment++) {
-        char path[WAL_PATH_BYTES], name[WAL_PATH_BYTES + sizeof ".ready"];
+        char path[WAL_PATH_BYTES], shown[SYS_SEGMENT_NAME_BYTES], name[sizeof shown + sizeof ".ready"];
         SysFile file;
         wal_segment_path(segment, path);
-        (void)snprintf(name, sizeof name, "%s.ready", strchr(path, '/') + 1);
+        TRY(sys_segment_name(&r, segment, shown));
+        (void)snprintf(name, sizeof name, "%s.ready", shown);
         if (sys_file_facts(vfs_root(r.session->directory), path, &file)) {
             TRY(add_file_row(fx, state, name, &(SysFile){.modified_us = file.modified_us}));
         }

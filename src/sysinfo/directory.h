@@ -22,10 +22,15 @@ STATUS sys_begin_restricted(FnCtx *fx, SysRow *out_row);
 /* Adds a row of name, size and time for each regular file of the directory, which may be missing, but hidden ones. */
 STATUS sys_list_files(SysRow *r, SrfState *state, const char *directory);
 
+enum { SYS_SEGMENT_NAME_BYTES = 32 };
+
+/* Gives the name by which SQL knows a WAL segment. It depends on compatibility_level. */
+STATUS sys_segment_name(SysRow *r, uint64_t segment, char out_name[SYS_SEGMENT_NAME_BYTES]);
+
 /* Gives the path that a text names, in cx->arena. A relative one begins at the data directory. */
 STATUS sys_resolve_path(SysRow *r, Str text, const char **out_path);
 
-/* Gives the path of log_directory, in cx->arena. Fails with 42501 unless the role may see that setting. */
+/* Gives the path of log_directory, in cx->arena. */
 STATUS sys_log_directory(SysRow *r, const char **out_path);
 
 #endif

@@ -12,15 +12,7 @@ static const LogControl *control_of(const SysRow *r)
 
 Status sys_log_directory(SysRow *r, const char **out_path)
 {
-    StrBuf setting;
-    bool is_found = false;
-    strbuf_init(&setting, r->cx->budget);
-    Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("log_directory"), &setting, &is_found);
-    if (st == ST_OK) {
-        st = sys_resolve_path(r, strbuf_str(&setting), out_path);
-    }
-    strbuf_done(&setting);
-    return st;
+    return sys_resolve_path(r, r->session->log_directory(r->session->arg), out_path);
 }
 
 static Status list_logs(FnCtx *fx, SrfState *state, const void *const *values)

@@ -3,10 +3,10 @@
  */
 
 #include "catalog/objects/tablespace.h"
-#include "settings/compatibility.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
 #include "storage/page.h"
+#include "sysinfo/behavior.h"
 #include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/numeric/numeric.h"
@@ -89,14 +89,10 @@ static Status sizes_of(SysRow *r, Oid oid, SizeMeasure measure, SysSizes *out, b
 /* Tools divide pg_relation_size into ranges of ctid, so it counts every page. The totals follow, or they would be smaller. */
 static Status measure_by(SysRow *r, Behavior counts_frozen, SizeMeasure *out_measure)
 {
-    StrBuf level;
-    bool found = false;
-    strbuf_init(&level, r->cx->budget);
-    const Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("compatibility_level"), &level, &found);
-    const bool lacks_memory = level.failed;
-    *out_measure = level_has_behavior(strbuf_str(&level), counts_frozen) ? MEASURE_LENGTH : MEASURE_DISK;
-    strbuf_done(&level);
-    return lacks_memory ? ctx_nomem(r->cx, 1) : st;
+    bool has_behavior = false;
+    TRY(sys_has_behavior(r, counts_frozen, &has_behavior));
+    *out_measure = has_behavior ? MEASURE_LENGTH : MEASURE_DISK;
+    return ST_OK;
 }
 
 enum { PART_TABLE = 1, PART_INDEXES = 2 };

@@ -170,6 +170,7 @@ typedef struct SysSession {
     Status (*last_login)(void *arg, Ctx *cx, Oid role, HeapValue *out_time);
     /* The setting extension_directory as an absolute path in cx->arena; *out_path NULL: it is empty. */
     Status (*extension_directory)(void *arg, Ctx *cx, const char **out_path);
+    Str (*log_directory)(void *arg); /* the setting, also if the role may not see it */
     /* The transaction has changed what sessions cache: session_note_definitions. */
     void (*defined)(void *arg);
 } SysSession;

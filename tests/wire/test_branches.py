@@ -107,6 +107,7 @@ def a_branch_reaches_nothing_outside():
         pathlib.Path(db.data, "rustdb.auto.conf").write_text(
             f"archive_directory = '{db.folder}/archive'\nbackup_directory = '{db.folder}/backups'\n"
             f"backup_schedule = '* * * * *'\nlog_file = '{db.folder}/log'\nunix_socket_directories = '{db.folder}'\n"
+            f"logging_collector = on\nlog_directory = '{db.folder}'\n"
             "listen_addresses = '127.0.0.2'\n", encoding="utf-8")
         with socket.create_server(("127.0.0.1", port)) as publisher, unchanged(db.folder), Branch(db.data) as branch:
             c = branch.connect()

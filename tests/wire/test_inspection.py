@@ -4,6 +4,7 @@
 """
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -54,7 +55,9 @@ def the_control_file_follows_checkpoints():
     expect(app, f"select checkpoint_lsn > '{lsn}', checkpoint_lsn between redo_lsn and pg_current_wal_lsn(),"
                 f" split_part(next_xid, ':', 2)::int8 > {xid}, next_oid > 'before_checkpoint'::regclass::oid,"
                 " checkpoint_time between now() - interval '1h' and now() from pg_control_checkpoint()", "t|t|t|t|t")
-    assert value(app, "select redo_wal_file from pg_control_checkpoint()") in os.listdir(f"{server.data}/wal")
+    redo_file = "select name from pg_control_checkpoint() join pg_ls_waldir() on name = redo_wal_file"
+    assert re.fullmatch("00000001[0-9A-F]{16}", value(admin, redo_file))
+    assert value(server.connect(compatibility_level="0.5"), redo_file) in os.listdir(f"{server.data}/wal")
     expect(app, "select * from pg_control_recovery()", "0/0|0|0/0|0/0|f")
     expect(admin, "select bytes_per_wal_segment = (select max(size) from pg_ls_waldir()), max_identifier_length"
                   " from pg_control_init()", "t|64")

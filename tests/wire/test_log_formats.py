@@ -7,8 +7,10 @@ import contextlib
 import csv
 import io
 import json
+import os
 import pathlib
 import re
+import resource
 import sys
 
 import tap
@@ -46,6 +48,15 @@ def logged(c, *statements, destination="stderr"):
             c.query(sql)
     messages = re.split(rf"(?<=\n)(?={TIME}|{{|[^\t].*\|)", read(destination)[before:])
     return "".join(message for message in messages if re.search(rf'(\[|\||",|"pid":){c.pid}[\]|,]', message))
+
+
+def run_extended(c, sql, parameter):
+    """Sends Parse, Bind with one value, Describe, Execute and Sync."""
+    bind = b"\0\0\0\0\0\1" + len(parameter).to_bytes(4) + parameter + b"\0\0"
+    messages = (b"P", b"\0" + sql + b"\0\0\0"), (b"B", bind), (b"D", b"P\0"), (b"E", bytes(5)), (b"S", b"")
+    c.sock.sendall(b"".join(kind + (len(body) + 4).to_bytes(4) + body for kind, body in messages))
+    with contextlib.suppress(PgError):
+        c.read_results()
 
 
 def the_settings_select_the_format():
@@ -116,11 +127,10 @@ def statements_have_postgresqls_words():
     c = server.connect()
     c.query("set log_min_duration_statement = 0")
     assert re.search(r" LOG:  duration: \d+\.\d{3} ms  statement: select 1\n$", logged(c, "select 1"))
-    messages = ((b"P", b"\0select $1::text\0\0\0"), (b"B", b"\0\0\0\0\0\1\0\0\0\4it's\0\0"), (b"D", b"P\0"),
-                (b"E", bytes(5)), (b"S", b""))
-    c.sock.sendall(b"".join(kind + (len(body) + 4).to_bytes(4) + body for kind, body in messages))
-    c.read_results()
-    assert re.search(r" ms  execute <unnamed>: select \$1::text\n.* DETAIL:  parameters: \$1 = 'it''s'\n", read())
+    run_extended(c, b"select $1::text", b"it's")
+    step, values = r".* LOG:  duration: [\d.]+ ms  {} <unnamed>: select \$1::text\n", r".* parameters: \$1 = 'it''s'\n"
+    own_lines = "".join(line for line in read().splitlines(True) if f"[{c.pid}]" in line)
+    assert re.search(step.format("parse") + step.format("bind") + values + step.format("execute") + values, own_lines)
     c.query("set log_statement = 'all'")
     assert re.fullmatch(r".* LOG:  statement: select 2\n.* LOG:  duration: [\d.]+ ms\n", logged(c, "select 2"))
     c.query("reset all; set work_mem = '64kB'; set log_temp_files = 0")
@@ -130,6 +140,22 @@ def statements_have_postgresqls_words():
     assert re.search(r"checkpoint complete: wrote \d+ buffers \([\d.]+%\); \d+ WAL file\(s\) added, \d+ removed, "
                      r"\d+ recycled; write=[\d.]+ s, sync=[\d.]+ s, total=[\d.]+ s; sync files=\d+, longest=[\d.]+ s, "
                      r"average=[\d.]+ s; distance=\d+ kB, estimate=\d+ kB\n", read())
+
+
+def an_error_shows_a_long_statement():
+    c, comment = server.connect(), "/*" + " long" * 1000 + "*/"
+    for sql in f"select {comment} 1 / 0", f"select {comment} missing", f"select {comment} from from", "select 1 / 0":
+        assert f" STATEMENT:  {sql}\n" in logged(c, sql)
+        assert json.loads(logged(c, sql, destination="jsonlog"))["statement"] == sql
+    for parameter in b"0", b"no number":
+        run_extended(c, f"select {comment} 1 / $1".encode(), parameter)
+    assert read().count(f" STATEMENT:  select {comment} 1 / $1\n") == 2
+    assert logged(c, f"alter user nobody {comment} password 'hunter2'").endswith("*/ password ***\n")
+    for mistake in "'hunter2", "hunter2":
+        assert "hunter2" not in logged(c, f"alter user app {comment} password {mistake}")
+        run_extended(c, f"alter user app {comment} password {mistake}".encode(), b"")
+        assert "hunter2" not in read()
+    assert logged(c, f"select 1 / 0 {comment * 20}").endswith("...\n")
 
 
 def a_connection_keeps_its_pid():
@@ -198,6 +224,33 @@ def no_text_forges_a_message_and_no_password_shows():
     assert not any("hunter2" in read(destination) for destination in ("stderr", "csvlog", "jsonlog"))
 
 
+def a_full_disk_leaves_no_part_of_a_message():
+    room = 1 << 30
+    with Server(sys.argv[1], "--set", "logging_collector=on", "--set", "log_destination=csvlog",
+                "--set", "log_rotation_size=0", "--set", "log_rotation_age=0", "--set", "log_checkpoints=off") as s:
+        c = s.connect()
+        path = pathlib.Path(s.data, value(c, "select pg_current_logfile()"))
+        os.truncate(path, room - 100)
+        limits = resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (room, limits[1]))
+        fails(c, "select 1 / 0", "22012")
+        assert path.stat().st_size == room - 100 and "ERROR:  division by zero" in s.log()
+
+
+def the_log_stays_out_of_the_files_of_the_database():
+    os.symlink("wal", f"{server.data}/link")
+    places = ((".", "rustdb.version"), ("log", "../rustdb.version"), (server.data, "control"), ("link", "x.log"),
+              ("temp/logs/", "x.log"), ("groups", "x.log"))
+    version = pathlib.Path(server.data, "rustdb.version").read_bytes()
+    for directory, name in places:
+        configure(log_directory=directory, log_filename=name)
+        expect(admin, "select pg_current_logfile()", "log/server.log")
+        assert f'could not open log file "{directory}/{name}"' in read()
+    configure(log_directory=None, log_filename="server.log")
+    assert pathlib.Path(server.data, "rustdb.version").read_bytes() == version
+    assert not any(os.path.exists(f"{server.data}/{folder}") for folder in ("temp/logs", "groups"))
+
+
 def files_are_named_and_rotated():
     expect(admin, "select pg_current_logfile(), pg_current_logfile('csvlog'), pg_current_logfile('jsonlog')",
            "log/server.log|log/server.csv|log/server.json")
@@ -218,6 +271,9 @@ def files_are_named_and_rotated():
     fails(admin, "select pg_current_logfile('syslog')", "22023")
     for call in "pg_current_logfile()", "pg_rotate_logfile()", "pg_ls_logdir()":
         fails(server.connect(user="app"), f"select {call}", "42501")
+    configure(log_directory=None)
+    admin.query("grant execute on function pg_ls_logdir() to app")
+    expect(server.connect(user="app"), "select name from pg_ls_logdir() where name = 'moved'", "moved")
 
 
 with Server(sys.argv[1], "--set", "logging_collector=on", "--set", "log_connections=on",
@@ -227,6 +283,8 @@ with Server(sys.argv[1], "--set", "logging_collector=on", "--set", "log_connecti
     configure(log_line_prefix=PREFIX, log_destination="stderr, csvlog, jsonlog", log_filename="server.log")
     tap.run(the_settings_select_the_format, a_new_directory_has_the_format_from_its_first_line,
             every_escape_of_the_prefix, parts_have_lines_of_their_own,
-            statements_have_postgresqls_words, a_connection_keeps_its_pid, a_lock_wait_names_its_statement,
+            statements_have_postgresqls_words, an_error_shows_a_long_statement, a_connection_keeps_its_pid,
+            a_lock_wait_names_its_statement,
             csv_and_json_have_postgresqls_fields, no_text_forges_a_message_and_no_password_shows,
+            a_full_disk_leaves_no_part_of_a_message, the_log_stays_out_of_the_files_of_the_database,
             files_are_named_and_rotated)

@@ -5,7 +5,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -91,14 +93,53 @@ static bool make_name(const CollectorOptions *o, unsigned destination, int64_t a
     return len > 0 && snprintf(out, NAME_MAX + 1, "%.*s%s", (int)len, name, suffixes[destination]) <= NAME_MAX;
 }
 
+/* Follows the links in a path whose last part may be missing. Returns false if more of it is missing. */
+static bool resolve(const char *path, char out[PATH_MAX])
+{
+    char for_parent[PATH_MAX], for_name[PATH_MAX], parent[PATH_MAX];
+    if (realpath(path, out) != NULL) {
+        return true;
+    }
+    (void)snprintf(for_parent, sizeof for_parent, "%s", path);
+    (void)snprintf(for_name, sizeof for_name, "%s", path);
+    return realpath(dirname(for_parent), parent) != NULL &&
+           snprintf(out, PATH_MAX, "%s/%s", parent, basename(for_name)) < PATH_MAX;
+}
+
+/* Returns whether a resolved folder is the data directory itself, or lies in one of the folders that the engine fills. */
+static bool holds_data(const CollectorOptions *o, const char *folder)
+{
+    static const char *const of_engine[] = {"",        "audit",       "damaged", "group-audit", "groups",
+                                            "samples", "repair.work", "temp",    "wal"};
+    char home[PATH_MAX];
+    const size_t len = o->home != NULL && realpath(o->home, home) != NULL ? strlen(home) : 0;
+    if (len == 0 || strncmp(folder, home, len) != 0 || (folder[len] != '/' && folder[len] != '\0')) {
+        return false;
+    }
+    const char *below = folder + len + (folder[len] == '/');
+    for (size_t i = 0; i < ARRAY_LEN(of_engine); i++) {
+        if (str_eq((Str){below, strcspn(below, "/")}, str_from(of_engine[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns -1 with errno on failure. EPERM says that the file would lie among the data, which it could overwrite. */
 static int open_in_directory(const CollectorOptions *o, const char *name)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], resolved[PATH_MAX];
     if (snprintf(path, sizeof path, "%s/%s", o->path, name) >= (int)sizeof path) {
         errno = ENAMETOOLONG;
         return -1;
     }
-    (void)mkdir(o->path, S_IRWXU | ((o->mode & S_IRGRP) != 0 ? S_IRGRP | S_IXGRP : 0)); /* open reports a failure */
+    if (resolve(o->path, resolved) && !holds_data(o, resolved)) { /* open reports a failure */
+        (void)mkdir(o->path, S_IRWXU | ((o->mode & S_IRGRP) != 0 ? S_IRGRP | S_IXGRP : 0));
+    }
+    if (resolve(path, resolved) && holds_data(o, dirname(resolved))) {
+        errno = EPERM;
+        return -1;
+    }
     return log_file_open(path, o->mode);
 }
 
@@ -112,6 +153,7 @@ static void switch_to(CollectorFile *f, int fd)
         atomic_store(&f->fd, fd);
     } else {
         (void)dup3(fd, known, O_CLOEXEC); /* both are open and differ, so it cannot fail */
+        atomic_fetch_add(&f->n_switches, 1);
         close(fd);
     }
 }
@@ -126,10 +168,11 @@ static void open_locked(Collector *c, const CollectorOptions *o, unsigned destin
         log_line(c->log, LOG_WARNING, "log_filename gives an empty name, or one that is too long");
         return;
     }
-    const int fd = open_in_directory(o, name);
+    const int fd = open_in_directory(o, name), cause = errno;
     if (fd < 0) {
-        log_line(c->log, LOG_WARNING, "could not open log file \"%s/%s\": %s", o->directory, name,
-                 strerror_r(errno, reason, sizeof reason));
+        log_line(c->log, LOG_WARNING, "could not open log file \"%s/%s\": %s%s", o->directory, name,
+                 strerror_r(cause, reason, sizeof reason),
+                 cause == EPERM ? "; the log needs a folder apart from the database's files" : "");
         return;
     }
     if (may_truncate && o->truncates && strcmp(name, f->name) != 0 && ftruncate(fd, 0) != 0) {
@@ -212,6 +255,23 @@ bool collector_has(Collector *c, LogDestination destination)
     return is_wanted(atomic_load(&c->options), destination) && atomic_load(&c->files[destination].fd) >= 0;
 }
 
+/*
+ * Removes the start of a message that a full disk has cut short, because readers would join it with the next one. The
+ * writers share the file's offset, which stays at the end of that message while the disk takes no other.
+ */
+static void remove_torn_message(Collector *c, CollectorFile *f, uint64_t n_switches, off_t written)
+{
+    if (!try_lock(c)) {
+        return;
+    }
+    const int fd = atomic_load(&f->fd);
+    const off_t end = lseek(fd, 0, SEEK_CUR);
+    if (atomic_load(&f->n_switches) == n_switches && end >= written && ftruncate(fd, end - written) != 0) {
+        atomic_fetch_add(&f->bytes, written);
+    }
+    unlock(c);
+}
+
 bool collector_write(Collector *c, LogDestination destination, const char *message, size_t len)
 {
     CollectorFile *f = &c->files[destination];
@@ -220,8 +280,14 @@ bool collector_write(Collector *c, LogDestination destination, const char *messa
         rotate_due_locked(c);
         unlock(c);
     }
-    atomic_fetch_add(&f->bytes, (int64_t)len);
-    return write(atomic_load(&f->fd), message, len) == (ssize_t)len;
+    const uint64_t n_switches = atomic_load(&f->n_switches);
+    const ssize_t written = write(atomic_load(&f->fd), message, len);
+    if (written == (ssize_t)len) {
+        atomic_fetch_add(&f->bytes, written);
+    } else if (written > 0) {
+        remove_torn_message(c, f, n_switches, written);
+    }
+    return written == (ssize_t)len;
 }
 
 bool collector_current_file(Collector *c, LogDestination destination, StrBuf *out)

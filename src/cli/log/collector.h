@@ -19,6 +19,7 @@ typedef struct CollectorOptions {
     unsigned destinations;     /* a bit for each LogDestination; 0 = the collector is off */
     const char *directory;     /* log_directory */
     const char *path;          /* the same, resolved from the data directory */
+    const char *home;          /* the data directory, or NULL */
     const char *name_pattern;  /* log_filename */
     const TimeZone *zone;      /* NULL = UTC */
     int64_t age_s, size_bytes; /* after which files are rotated; 0 = never */
@@ -29,6 +30,7 @@ typedef struct CollectorOptions {
 typedef struct CollectorFile {
     _Atomic int fd; /* -1 until the first file of this format is open */
     _Atomic int64_t bytes;
+    _Atomic uint64_t n_switches;     /* how often the descriptor has got another file */
     _Atomic int64_t retry_s;         /* no rotation by size is tried before this time */
     const CollectorOptions *options; /* by which it was opened */
     char name[NAME_MAX + 1];

@@ -167,12 +167,15 @@ static void read_files(LogOutput *out, ServerSettings *s, const LogHome *home, C
     }
     o->directory = arena_strdup(&out->arena, directory);
     o->path = directory[0] == '/' ? o->directory : arena_printf(&out->arena, "%s/%s", home->path, directory);
+    o->home = home->path != NULL ? arena_strdup(&out->arena, home->path) : NULL;
     o->name_pattern = arena_strdup(&out->arena, text_of(s, SETTING_log_filename));
     o->age_s = server_setting(s, SETTING_log_rotation_age).i * 60;
     o->size_bytes = server_setting(s, SETTING_log_rotation_size).i * 1024;
     o->mode = ((mode_t)server_setting(s, SETTING_log_file_mode).i | S_IWUSR) & DEFFILEMODE;
     o->truncates = server_setting(s, SETTING_log_truncate_on_rotation).i != 0;
-    o->destinations = o->directory != NULL && o->path != NULL && o->name_pattern != NULL ? c->destinations : 0;
+    const bool has_texts =
+        o->directory != NULL && o->path != NULL && o->name_pattern != NULL && (o->home != NULL || home->path == NULL);
+    o->destinations = has_texts ? c->destinations : 0;
 }
 
 /* Returns NULL without memory. */

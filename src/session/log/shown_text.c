@@ -8,10 +8,7 @@
 #include "parse/hide.h"
 #include "session/core.h"
 
-enum {
-    TEXT_BYTES_MAX = 64 * 1024,       /* of a statement or a value */
-    PARAMETERS_BYTES_MAX = 256 * 1024 /* no further value is shown once the line is so long */
-};
+enum { PARAMETERS_BYTES_MAX = 256 * 1024 }; /* no further value is shown once the line is so long */
 
 static void cut_at(StrBuf *b, size_t len)
 {
@@ -34,7 +31,7 @@ static void put_without_passwords(Str text, StrBuf *out)
 
 static void put_hidden(Str text, StrBuf *out)
 {
-    const size_t len = utf8_clip(text.p, text.len, TEXT_BYTES_MAX);
+    const size_t len = utf8_clip(text.p, text.len, SHOWN_TEXT_BYTES_MAX);
     put_without_passwords((Str){text.p, len}, out);
     strbuf_puts(out, len < text.len ? "..." : "");
 }
@@ -61,6 +58,8 @@ void put_running_text(const Session *s, const Portal *p, StrBuf *out)
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
     if (a->is_cut && p != NULL && p == s->own->portals.running) {
         put_portal_text(s, p, out);
+    } else if (a->is_cut && s->own->log.long_text.len > 0) {
+        put_hidden(strbuf_str(&s->own->log.long_text), out);
     } else {
         strbuf_append(out, a->query, a->query_len);
     }
@@ -79,6 +78,18 @@ void put_submitted_text(const Session *s, StrBuf *out)
     } else {
         strbuf_append(out, own->activity.query, utf8_complete(own->activity.query, own->activity.query_len));
     }
+}
+
+Status session_leave_parsed(Session *s, Str text, Status st)
+{
+    if (UNLIKELY(st != ST_OK) && text.len > QUERY_TEXT_BYTES && text_has_password(text)) {
+        StrBuf shown;
+        strbuf_init(&shown, &s->budget);
+        put_without_passwords(text, &shown);
+        hide_in_error(&s->error, shown.failed ? STR_LIT("***") : strbuf_str(&shown));
+        strbuf_done(&shown);
+    }
+    return session_leave(s, st);
 }
 
 /* ---- parameters ---- */
@@ -138,8 +149,8 @@ static Status put_value(Session *s, Listing *l, uint32_t i)
     strbuf_reset(v);
     TRY(type_out(&fx, &l->portal->plan->logical->params[i], &l->portal->params[i].value, v));
     TRY(v->failed ? ctx_nomem(&s->cx, v->len) : ST_OK);
-    const bool is_long = v->len > TEXT_BYTES_MAX;
-    cut_at(v, utf8_clip(v->p, v->len, TEXT_BYTES_MAX));
+    const bool is_long = v->len > SHOWN_TEXT_BYTES_MAX;
+    cut_at(v, utf8_clip(v->p, v->len, SHOWN_TEXT_BYTES_MAX));
     cut_at(v, hide_connection_secrets(v->p, v->len, TEXT_IS_PLAIN));
     cut_at(v, text_has_password(strbuf_str(v)) ? hide_passwords(v->p, v->len) : v->len);
     const size_t len = utf8_clip(v->p, v->len, l->value_bytes_max);

@@ -6,6 +6,8 @@
 
 #include "session/session.h"
 
+enum { SHOWN_TEXT_BYTES_MAX = 64 * 1024 }; /* of a statement or a value */
+
 /* Appends the client's running statement, of which pg_stat_activity has only the start. `p` is its portal, or NULL. */
 void put_running_text(const Session *s, const Portal *p, StrBuf *out);
 
@@ -14,6 +16,12 @@ void put_submitted_text(const Session *s, StrBuf *out);
 
 /* Appends the portal's own statement, which may be nested in the client's. */
 void put_portal_text(const Session *s, const Portal *p, StrBuf *out);
+
+/*
+ * Ends a call that has parsed `text`, as session_leave does. That function sees only the start of a long text, so this
+ * one keeps a syntax error from quoting a password that stands further on.
+ */
+STATUS session_leave_parsed(Session *s, Str text, Status st);
 
 /*
  * Returns whether the text of the portal's statement mentions a password, a token, a secret or a cryptographic

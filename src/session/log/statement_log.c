@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "parse/connection_secrets.h"
 #include "session/core.h"
@@ -14,6 +15,11 @@ static const char *running_command(const Session *s)
 {
     const Portal *p = s->own->portals.running;
     return p != NULL && p->statement->tree != NULL ? tree_command(s, p->statement->tree) : NULL;
+}
+
+static bool names_statement_at(const Session *s, LogLevel level)
+{
+    return setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= level;
 }
 
 /* Adds what only the session's own thread may read. An error has ended its statement and transaction already. */
@@ -57,8 +63,7 @@ static void log_with_client(void *arg, const LogRecord *record)
     if (!record->is_from_any_thread) {
         describe_work(s, record, &client);
     }
-    if (record->wants_statement &&
-        setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= record->level) {
+    if (record->wants_statement && names_statement_at(s, record->level)) {
         described.statement = (Str){own->activity.query, utf8_complete(own->activity.query, own->activity.query_len)};
     }
     log_forward(s->engine->log, &described);
@@ -70,6 +75,27 @@ void statement_log_init(Session *s)
     log_relay(&own->log.server, &own->log.sink, s->engine->log, log_with_client, s);
     own->log.source = (LogSource){s->pid, own->options.user, own->options.database};
     own->log.server.source = &own->log.source;
+    strbuf_init(&own->log.long_text, &s->budget);
+}
+
+void statement_log_keep_text(Session *s, Str text)
+{
+    StrBuf *kept = &s->own->log.long_text;
+    strbuf_reset(kept);
+    if (log_is_postgres(s->engine->log)) {
+        strbuf_append(kept, text.p, MIN(text.len, (size_t)SHOWN_TEXT_BYTES_MAX + 1)); /* one more byte tells of a cut */
+    }
+}
+
+void statement_log_forget_text(Session *s)
+{
+    SessionPrivate *own = s->own;
+    if (own->log.long_text.len > 0) { /* a prepared statement that runs again must bring its text anew */
+        spin_lock(&own->activity_lock);
+        own->activity.shown++;
+        spin_unlock(&own->activity_lock);
+    }
+    strbuf_done(&own->log.long_text);
 }
 
 Log *session_log(Session *s)
@@ -123,7 +149,7 @@ void statement_log_read_settings(Session *s)
                         setting_real(v, SETTING_log_transaction_sample_rate) > 0;
     l->explains = setting_i64(v, SETTING_auto_explain_log_min_duration) >= 0 && !session_is_automatic(s);
     own->temp_quota.report = temp_kb < 0 ? (TempReport){0} : (TempReport){log_temp_file, s, (uint64_t)temp_kb * 1024};
-    const bool names_statement = setting_log_level(setting_i64(v, SETTING_log_min_error_statement)) <= LOG_ASKED;
+    const bool names_statement = names_statement_at(s, LOG_ASKED);
     if (names_statement != l->names_statement) {
         spin_lock(&own->activity_lock);
         l->names_statement = names_statement;
@@ -148,26 +174,40 @@ bool statement_is_sampled(const Session *s, double rate)
     return is_sampled(s, s->facts.statement_us, rate);
 }
 
+/* What stands before a logged statement, such as "execute name/portal". The names may be NULL. */
+typedef struct Label {
+    const char *step, *statement, *portal;
+} Label;
+
 /* PostgreSQL's formats tell a portal of the extended protocol from a simple query, and name it. */
-static void put_label(const Session *s, const Portal *p, StrBuf *out)
+static Label label_of(const Session *s, const Portal *p, const char *step)
 {
     if (p == NULL || p == s->own->simple.portal || !log_is_postgres(s->engine->log)) {
-        strbuf_puts(out, "statement: ");
-        return;
+        return (Label){.step = "statement"};
     }
     const Prepared *prepared = p->statement->prepared;
-    const char *portal = p->named.name != NULL ? p->named.name : "";
-    strbuf_printf(out, "execute %s%s%s: ", prepared != NULL ? prepared->name : "<unnamed>",
-                  portal[0] != '\0' ? "/" : "", portal);
+    return (Label){step, prepared != NULL ? prepared->name : "", p->named.name};
 }
 
-static void log_with_statement(Session *s, const Portal *p, const char *prefix)
+static void put_label(Label label, StrBuf *out)
+{
+    strbuf_puts(out, label.step);
+    if (label.statement != NULL) {
+        strbuf_printf(out, " %s", label.statement[0] != '\0' ? label.statement : "<unnamed>");
+    }
+    if (label.portal != NULL && label.portal[0] != '\0') {
+        strbuf_printf(out, "/%s", label.portal);
+    }
+    strbuf_puts(out, ": ");
+}
+
+static void log_with_statement(Session *s, const Portal *p, const char *prefix, Label label)
 {
     StrBuf line, parameters;
     strbuf_init(&line, &s->budget);
     strbuf_init(&parameters, &s->budget);
     strbuf_puts(&line, prefix);
-    put_label(s, p, &line);
+    put_label(label, &line);
     put_running_text(s, p, &line);
     if (statement_log_shows_parameters(s)) {
         put_parameters(s, p, "parameters: ", setting_i64(s->settings, SETTING_log_parameter_max_length), &parameters);
@@ -200,7 +240,7 @@ void session_log_statement(Session *s, const AstNode *tree, const Portal *p)
     s->own->log.announced = NULL;
     if (tree != NULL && class_of(s, tree) <= s->own->log.statements) {
         s->own->log.announced = p;
-        log_with_statement(s, p, "");
+        log_with_statement(s, p, "", label_of(s, p, "execute"));
     }
 }
 
@@ -210,24 +250,53 @@ static bool has_taken(const Session *s, int64_t us, SettingId least_ms)
     return ms >= 0 && us >= ms * 1000;
 }
 
-void session_log_duration(Session *s, const Portal *p)
+static int64_t now_us(void)
+{
+    return os_wall_us() - EPOCH_2000_US;
+}
+
+/* The time of a Bind that has had its own duration does not count for the Execute. */
+static void log_duration(Session *s, const Portal *p, Label label, bool was_announced)
 {
     const SessionSettings *v = s->settings;
-    const int64_t us = os_wall_us() - EPOCH_2000_US - s->facts.statement_us;
+    const int64_t us = now_us() - MAX(s->facts.statement_us, s->own->log.step_end_us);
     const long long ms = us / 1000;
     const bool is_selected =
         has_taken(s, us, SETTING_log_min_duration_statement) ||
         (has_taken(s, us, SETTING_log_min_duration_sample) &&
          statement_is_sampled(s, setting_real(v, SETTING_log_statement_sample_rate))) ||
         is_sampled(s, s->facts.transaction_us, setting_real(v, SETTING_log_transaction_sample_rate));
-    const bool was_announced = s->own->log.statements != LOG_STATEMENT_NONE && s->own->log.announced == p;
     /* PostgreSQL's formats have a statement once, so that analyzers do not count it twice. */
     if (is_selected && !(log_is_postgres(s->engine->log) && was_announced)) {
         char prefix[64];
         (void)snprintf(prefix, sizeof prefix, "duration: %lld.%03d ms  ", ms, (int)(us % 1000));
-        log_with_statement(s, p, prefix);
+        log_with_statement(s, p, prefix, label);
     } else if (is_selected || setting_on(v, SETTING_log_duration)) {
         log_line(session_log(s), LOG_ASKED, "duration: %lld.%03d ms", ms, (int)(us % 1000));
+    }
+}
+
+void session_log_duration(Session *s, const Portal *p)
+{
+    StatementLog *l = &s->own->log;
+    log_duration(s, p, label_of(s, p, "execute"), l->statements != LOG_STATEMENT_NONE && l->announced == p);
+    l->step_end_us = 0;
+}
+
+void session_log_parse(Session *s, const char *statement)
+{
+    if (log_is_postgres(s->engine->log)) {
+        s->own->log.step_end_us = 0;
+        log_duration(s, NULL, (Label){"parse", statement, NULL}, false);
+    }
+}
+
+void session_log_bind(Session *s, const Portal *p)
+{
+    if (log_is_postgres(s->engine->log)) {
+        s->own->log.step_end_us = 0;
+        log_duration(s, p, label_of(s, p, "bind"), false);
+        s->own->log.step_end_us = now_us();
     }
 }
 
@@ -289,6 +358,18 @@ void statement_log_note_failure(Session *s)
     s->own->log.failed_txn = s->txn != NULL ? txn_id(s->txn).v : 0;
 }
 
+static void log_with_long_text(Session *s, LogRecord record)
+{
+    StrBuf text;
+    strbuf_init(&text, &s->budget);
+    put_running_text(s, NULL, &text);
+    record.wants_statement = text.failed;
+    record.statement = text.failed ? (Str){0} : strbuf_str(&text);
+    record.budget = &s->budget;
+    log_write(session_log(s), &record);
+    strbuf_done(&text);
+}
+
 void session_log_error(Session *s)
 {
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
@@ -300,9 +381,13 @@ void session_log_error(Session *s)
     s->own->log.has_logged_end = session_ends_with(shown.status);
     LogRecord record = log_record_of_error(s->own->log.has_logged_end ? LOG_FATAL : LOG_ERROR, &shown);
     record.wants_statement = true;
-    log_write(session_log(s), &record);
-    if (!log_is_postgres(s->engine->log) && a->query_len > 0 &&
-        setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= record.level) {
+    const bool names_statement = a->query_len > 0 && names_statement_at(s, record.level);
+    if (names_statement && a->is_cut && log_is_postgres(s->engine->log)) {
+        log_with_long_text(s, record);
+    } else {
+        log_write(session_log(s), &record);
+    }
+    if (names_statement && !log_is_postgres(s->engine->log)) {
         log_line(session_log(s), record.level, "STATEMENT: %.*s", (int)a->query_len, a->query);
     }
 }

@@ -22,6 +22,8 @@ typedef struct StatementLog {
     const Portal *announced;    /* log_statement has logged its start; it is only compared */
     const char *failed_command; /* of the call that has failed last; NULL = it ran no statement */
     uint64_t failed_txn;        /* its transaction, which has been rolled back since */
+    StrBuf long_text;           /* the running text while Activity.is_cut, unless this is empty */
+    int64_t step_end_us;        /* when a Bind with a duration of its own has ended; or 0 */
     bool has_logged_end;        /* as FATAL */
     LogStatement statements;
     bool logs_durations; /* any of the settings that log a statement at its end is on */
@@ -32,6 +34,12 @@ typedef struct StatementLog {
 
 /* Sets up the session's view of the server log. The session must have its pid and options. */
 void statement_log_init(Session *s);
+
+/* Keeps a text that begins to run and is longer than QUERY_TEXT_BYTES, if the log may have to show it. */
+void statement_log_keep_text(Session *s, Str text);
+
+/* Frees the memory of that text. */
+void statement_log_forget_text(Session *s);
 
 /* Caches the logging settings in the session's StatementLog. */
 void statement_log_read_settings(Session *s);
@@ -47,6 +55,10 @@ void session_log_statement(Session *s, const AstNode *tree, const Portal *p);
  * ask.
  */
 void session_log_duration(Session *s, const Portal *p);
+
+/* In PostgreSQL's formats, these log the duration of a Parse or Bind message by the same settings. */
+void session_log_parse(Session *s, const char *statement);
+void session_log_bind(Session *s, const Portal *p);
 
 /* Logs a notice whose text a user has chosen, with passwords hidden. */
 void session_log_notice(Session *s, LogLevel level, const Error *notice);

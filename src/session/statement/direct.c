@@ -8,6 +8,7 @@
 
 #include "bind/derive/functions_used.h"
 #include "session/core.h"
+#include "session/log/shown_text.h"
 #include "session/plan_cache/validation.h"
 
 /* Outside of a block: the end of the transaction that calls have begun implicitly. */
@@ -34,7 +35,7 @@ Status session_statement_new(Session *s, const char *text, size_t len, Statement
     }
     if (st != ST_OK) {
         source_release(s, source);
-        return session_leave(s, st);
+        return session_leave_parsed(s, (Str){text, len}, st);
     }
     *out = &source->statements[0];
     return ST_OK;

@@ -1168,6 +1168,9 @@ static Status bind(Session *s, const char *portal, const char *statement, const 
     Portal *p = NULL;
     TRY(portal_open(s, portal, st, params, n_params, &p));
     TRY(begin_at_bind(s, st, p));
+    if (UNLIKELY(s->own->log.logs_durations)) {
+        session_log_bind(s, p);
+    }
     *out_portal = p;
     return ST_OK;
 }

@@ -4,6 +4,7 @@
  * A Parse takes its statement from the text cache if it can. So several names may share a statement and its plans.
  */
 #include "session/core.h"
+#include "session/log/shown_text.h"
 
 /* ---- names ---- */
 
@@ -122,7 +123,10 @@ Status session_parse(Session *s, const char *name, const char *text, size_t len,
     session_running(s, (Str){text, len});
     Status st = SESSION_GUARDED(s, parse_one(s, name, (Str){text, len}, param_types, n_params, &source));
     source_release(s, source);
-    return session_leave(s, st);
+    if (UNLIKELY(s->own->log.logs_durations) && st == ST_OK) {
+        session_log_parse(s, name);
+    }
+    return session_leave_parsed(s, (Str){text, len}, st);
 }
 
 Status session_describe_statement(Session *s, const char *name, const Oid **out_params, uint32_t *out_n_params,

@@ -1,12 +1,10 @@
 """check_postgres gives a verdict for each of its actions that needs only a connection to one server."""
 import os
-import pathlib
 import re
 import subprocess
 
-from sessions import blocked_session, connect
+from sessions import blocked_session, connect, sql_of_manual
 
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/operate/OPERATOR_TOOLS.md"
 ACTIONS = [
     "archive_ready", "archive_ready --lsfunc=ready_files", "autovac_freeze", "backends",
     "backends --warning=2 --critical=50", "bloat", "commitratio --warning=1%", "connection",
@@ -19,7 +17,7 @@ ACTIONS = [
     "query_time --warning=1000", "replication_slots --warning=1GB", "sequence",
     "settings_checksum --warning=0123456789abcdef0123456789abcdef", "timesync --warning=600 --critical=900",
     "txn_idle --warning=1000", "txn_idle --warning=+1", "txn_time --warning=1000", "txn_wraparound",
-    "version --warning=15", "wal_files --warning=1000", "wal_files --warning=1 --critical=1000 --lsfunc=wal_files",
+    "version --warning=15", "wal_files --warning=1000", "wal_files --warning=1 --critical=1000",
 ]
 WHILE_BLOCKED = ("backends", "locks", "query_time", "txn_idle", "txn_time")
 
@@ -40,7 +38,7 @@ with connect() as admin:
                   "create view every_item as select * from item;"
                   "create sequence nearly_used maxvalue 100 start 99; select nextval('nearly_used')")
     admin.execute("create table filler as select repeat(md5(i::text), 30) from generate_series(1, 40000) i")
-    admin.execute(re.search(r"```sql\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.DOTALL)[1])
+    admin.execute(sql_of_manual("Counting WAL files"))
     admin.execute("vacuum analyze item")
     admin.execute("select pg_stat_force_next_flush()")
     for line in ACTIONS:

@@ -1,9 +1,11 @@
 """psqlODBC, through unixODBC: the catalog functions, and keyset and static cursors that change rows with SQLSetPos."""
+import contextlib
 import ctypes
 import glob
 import os
+import re
 
-from sessions import connect, value
+from sessions import MANUAL, connect, sql_of_manual, value
 
 odbc = ctypes.CDLL("libodbc.so.2")
 Handle, Length = ctypes.c_void_p, ctypes.c_long
@@ -54,15 +56,15 @@ def show_catalog(connection, function, columns, *arguments):
 
 
 class Cursor:
-    """An updatable cursor on the table member, with its two columns bound."""
+    """An updatable cursor on the table member, with its first two columns bound."""
 
-    def __init__(self, connection, kind):
+    def __init__(self, connection, kind, columns=b"id, name"):
         self.statement = allocate(STATEMENT, connection)
         self.id, self.name = ctypes.c_int(), ctypes.create_string_buffer(20000)
         self.lengths = Length(), Length()
         self.call("SQLSetStmtAttr", ATTR_CURSOR_TYPE, CURSORS[kind], 0)
         self.call("SQLSetStmtAttr", ATTR_CONCURRENCY, CONCUR_ROWVER, 0)
-        self.call("SQLExecDirect", b"select id, name from member order by id", TERMINATED)
+        self.call("SQLExecDirect", b"select " + columns + b" from member order by id", TERMINATED)
         self.call("SQLBindCol", 1, C_LONG, ctypes.byref(self.id), 4, ctypes.byref(self.lengths[0]))
         self.call("SQLBindCol", 2, C_CHAR, self.name, len(self.name), ctypes.byref(self.lengths[1]))
 
@@ -105,6 +107,36 @@ def change_rows(admin, kind, options, autocommit):
     print(label, admin.execute("select id, left(name, 12) from member where id < 8 or id > 299 order by 1").fetchall())
 
 
+def contend(admin, kind, options, autocommit, has_version):
+    """Returns the name that stays when a cursor changes a row that another session has changed since the fetch."""
+    admin.execute("truncate member cascade; insert into member select i, 'name ' || i from generate_series(1, 300) i")
+    connection = open_connection("UpdatableCursors=1;" + options)
+    call("SQLSetConnectAttr", CONNECTION, connection, ATTR_AUTOCOMMIT, autocommit, 0)
+    c = Cursor(connection, kind, b"id, name, version" if has_version else b"id, name")
+    version, length = ctypes.c_int(), Length()
+    if has_version:
+        c.call("SQLBindCol", 3, C_LONG, ctypes.byref(version), 4, ctypes.byref(length))
+    c.fetch(2)
+    for name in b"once", b"twice":
+        assert c.set_position(UPDATE, 2, name) == c.fetch(2) == (2, name.decode(), len(name))
+    c.fetch(9)
+    admin.execute("update member set name = 'first' where id = 9")
+    with contextlib.suppress(RuntimeError):
+        c.set_position(UPDATE, 9, b"second")
+    odbc.SQLEndTran(CONNECTION, connection, 0)
+    call("SQLDisconnect", CONNECTION, connection)
+    return value(admin, "select name from member where id = 9")
+
+
+def the_remedies_of_the_manual_keep_the_first_update(admin):
+    repeatable = re.search(r"`(ConnSettings=.*?)`", MANUAL.read_text(encoding="utf-8"))[1]
+    for kind in CURSORS:
+        print(kind, "with repeatable read keeps the", contend(admin, kind, repeatable, 0, False))
+    admin.execute(sql_of_manual("Updatable cursors of psqlODBC"))
+    for kind in CURSORS:
+        print(kind, "with a version column keeps the", contend(admin, kind, "", 1, True))
+
+
 with connect() as session:
     session.execute("create table member (id int primary key, name text);"
                     "create table loan (id serial, member int references member, due date default '2030-01-01',"
@@ -120,3 +152,4 @@ with connect() as session:
         for more in "", "UseDeclareFetch=1;Fetch=20":
             for commits in 1, 0:
                 change_rows(session, cursor_kind, more, commits)
+    the_remedies_of_the_manual_keep_the_first_update(session)

@@ -1,9 +1,13 @@
 """Sessions on the server that PGHOST and PGPORT name, for the scripts of this folder."""
 import contextlib
+import pathlib
+import re
 import threading
 import time
 
 import psycopg
+
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/operate/OPERATOR_TOOLS.md"
 
 
 def connect(**options):
@@ -12,6 +16,10 @@ def connect(**options):
 
 def value(c, sql):
     return c.execute(sql).fetchone()[0]
+
+
+def sql_of_manual(heading):
+    return re.search(rf"## {heading}\n.*?```sql\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.DOTALL)[1]
 
 
 def wait_until(condition):
