@@ -214,6 +214,13 @@ def partitions_may_be_foreign():
     expect(c, "select count(*) from t", "0")
 
 
+def a_projection_does_not_read_foreign_rows():
+    c = tables()
+    c.query("create table p (id int, s text) partition by range (id); alter table p attach partition f default")
+    for table in "f", "p":
+        fails(c, f"create materialized view v with (incremental) as select * from {table}", "0A000", 'foreign table "f"')
+
+
 # ---- transactions ----
 
 def savepoints_undo_remote_work():
@@ -297,5 +304,6 @@ if __name__ == "__main__":
                 a_text_column_may_be_an_enum_there, a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file,
                 cursors_share_a_connection, analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored,
                 triggers_see_the_rows, a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
+                a_projection_does_not_read_foreign_rows,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes)

@@ -96,6 +96,8 @@ STATUS delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is);
 
 /* Returns whether the changes of `rel` can be captured, which requires a permanent, logged user table. */
 bool delta_can_follow(const CatRelation *rel);
+/* Returns a table that the scan reads, perhaps as a partition or a child, whose changes cannot be followed; or NULL. */
+const CatRelation *delta_unfollowed_table(const Logical *scan);
 
 typedef struct DeltaTerms {
     DeltaLeaves v[DELTA_TERMS_MAX];

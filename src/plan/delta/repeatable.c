@@ -36,7 +36,7 @@ static bool operator_repeats(const Logical *l)
                 return false;
             }
         }
-        return delta_can_follow(l->u.scan.relation);
+        return delta_unfollowed_table(l) == NULL;
     default: return true;
     }
 }

@@ -4,6 +4,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "bind/range/hierarchy.h"
+#include "catalog/objects/foreign.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 #include "types/agg/agg.h"
@@ -139,20 +140,30 @@ bool delta_can_follow(const CatRelation *rel)
     return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p';
 }
 
+const CatRelation *delta_unfollowed_table(const Logical *scan)
+{
+    if (!delta_can_follow(scan->u.scan.relation)) {
+        return scan->u.scan.relation;
+    }
+    for (uint32_t i = 0; scan->u.scan.hierarchy != NULL && i < scan->u.scan.hierarchy->n_members; i++) {
+        const CatRelation *member = scan->u.scan.hierarchy->members[i].rel;
+        /* Only one session sees the rows of a temporary table, and those of a foreign table change unnoticed. */
+        if (member->persistence == 't' || cat_is_foreign(member)) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
 static Status add_scan(const Shaper *s, const Logical *l)
 {
-    const CatRelation *rel = l->u.scan.relation;
-    if (!delta_can_follow(rel)) {
-        const char *kind = rel->oid < OID_FIRST_NORMAL ? "system catalog"
-                           : rel->persistence == 'u'   ? "unlogged table"
-                                                       : "temporary table";
-        return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, rel->name));
-    }
-    for (uint32_t i = 0; l->u.scan.hierarchy != NULL && i < l->u.scan.hierarchy->n_members; i++) {
-        const CatRelation *member = l->u.scan.hierarchy->members[i].rel;
-        if (member->persistence == 't') { /* Only this session sees its rows. */
-            return obstacle(s, arena_printf(s->b->arena, "temporary table \"%s\"", member->name));
-        }
+    const CatRelation *rel = l->u.scan.relation, *unfollowed = delta_unfollowed_table(l);
+    if (unfollowed != NULL) {
+        const char *kind = unfollowed->oid < OID_FIRST_NORMAL ? "system catalog"
+                           : cat_is_foreign(unfollowed)       ? "foreign table"
+                           : unfollowed->persistence == 'u'   ? "unlogged table"
+                                                              : "temporary table";
+        return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, unfollowed->name));
     }
     stamp(s, (uint64_t)rel->oid << 1 | (l->u.scan.hierarchy != NULL));
     for (uint32_t i = 0; i < l->columns.n; i++) {
