@@ -154,6 +154,18 @@ def inserts_go_in_batches():
     fails(c, "copy f to stdout", "42809")
 
 
+def batches_of_two_tables_share_a_connection():
+    c = tables(options=", batch_size '100'")
+    c.query("""create table u (id int, s text); create table p (id int, s text) partition by hash (id);
+               alter table p attach partition f for values with (modulus 2, remainder 0);
+               create foreign table g partition of p for values with (modulus 2, remainder 1)
+                   server self options (table_name 'u', batch_size '70')""")
+    c.query("insert into p select generate_series(1, 9000); insert into f select generate_series(-5000, -1)")
+    expect(c, "select (select count(*) from t where id < 0), count(*), count(distinct id) from (table t union all table u) x",
+           "5000|14000|14000")
+    expect(c, "select count(*) from u where satisfies_hash_partition('p'::regclass, 2, 0, id)", "0")
+
+
 def the_server_decides_what_is_stored():
     c = tables("id int, s text, twice int generated always as (id) stored",
                "id int primary key, s char(3), twice int generated always as (2 * id) stored")
@@ -304,6 +316,6 @@ if __name__ == "__main__":
                 a_text_column_may_be_an_enum_there, a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file,
                 cursors_share_a_connection, analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored,
                 triggers_see_the_rows, a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
-                a_projection_does_not_read_foreign_rows,
+                a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes)

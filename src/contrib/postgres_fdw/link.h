@@ -39,6 +39,8 @@ typedef struct Link {
     uint64_t transaction;      /* counts them */
     VEC(uint32_t) savepoints;  /* for each remote one, the innermost local Savepoint.number when it was set */
     uint64_t n_portals;        /* so far, for their names */
+    uint64_t n_kept;           /* statements that link_put_kept_parse has sent; the server has only the last */
+    const char *parsed_last;   /* the name of the statement that link_put_bind binds */
     StrBuf closing;            /* Close messages for the next request */
     StrBuf request;            /* that is being written */
     uint32_t n_own_statements; /* at its start, whose answers the caller does not see */
@@ -83,8 +85,15 @@ typedef struct LinkValues {
     uint32_t n;
 } LinkValues;
 
+/* Identifies a statement that the server has parsed for an earlier request. All zero at first. */
+typedef struct LinkKept {
+    uint64_t number, transaction;
+} LinkKept;
+
 /* These append to link->request. `types` may be NULL, and then the server infers them. "" is the unnamed portal. */
 void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types);
+/* For a long statement that several requests of a transaction run: it is sent only if the server does not have it. */
+void link_put_kept_parse(Link *link, Str sql, LinkKept *io_kept);
 void link_put_bind(Link *link, const char *portal, LinkValues values);
 void link_put_execute(Link *link, const char *portal, uint32_t rows_max);
 /* Appends a statement without parameters or rows, whose answer link_run keeps to itself. */

@@ -1,7 +1,7 @@
 /*
  * contrib/postgres_fdw/request.c: requests in the extended query protocol (PostgreSQL's manual, "Message Formats").
  *
- * Only the unnamed statement is used, so nothing outlives a transaction, and a pooler may stand between the servers.
+ * No request relies on a statement of an earlier transaction, so a pooler may stand between the servers.
  */
 #include <stdlib.h>
 
@@ -40,11 +40,19 @@ static void put_name(StrBuf *out, const char *name)
     strbuf_append(out, name, strlen(name) + 1);
 }
 
-void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types)
+static void put_close(StrBuf *out, char kind, const char *name)
+{
+    const size_t start = begin_message(out, 'C');
+    strbuf_putc(out, kind);
+    put_name(out, name);
+    end_message(out, start);
+}
+
+static void put_parse(Link *link, const char *statement, Str sql, const Oid *types, uint32_t n_types)
 {
     StrBuf *out = &link->request;
     const size_t start = begin_message(out, 'P');
-    put_name(out, "");
+    put_name(out, statement);
     remote_put_text(link->remote, sql, out);
     strbuf_putc(out, '\0');
     put_u16(out, n_types);
@@ -54,12 +62,29 @@ void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types)
     end_message(out, start);
 }
 
+void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types)
+{
+    put_parse(link, "", sql, types, n_types);
+    link->parsed_last = "";
+}
+
+void link_put_kept_parse(Link *link, Str sql, LinkKept *io_kept)
+{
+    static const char name[] = "postgres_fdw";
+    if (io_kept->number == 0 || io_kept->number != link->n_kept || io_kept->transaction != link->transaction) {
+        put_close(&link->request, 'S', name);
+        put_parse(link, name, sql, NULL, 0);
+        *io_kept = (LinkKept){++link->n_kept, link->transaction};
+    }
+    link->parsed_last = name;
+}
+
 void link_put_bind(Link *link, const char *portal, LinkValues values)
 {
     StrBuf *out = &link->request;
     const size_t start = begin_message(out, 'B');
     put_name(out, portal);
-    put_name(out, "");
+    put_name(out, link->parsed_last);
     put_u16(out, 0); /* all parameters are texts */
     put_u16(out, values.n);
     for (const Str *value = values.v; value < values.v + values.n; value++) {
@@ -101,10 +126,7 @@ void link_put_own(Link *link, const char *sql)
 
 void link_close_portal(Link *link, const char *portal)
 {
-    const size_t start = begin_message(&link->closing, 'C');
-    strbuf_putc(&link->closing, 'P');
-    put_name(&link->closing, portal);
-    end_message(&link->closing, start);
+    put_close(&link->closing, 'P', portal);
 }
 
 /* ---- running ---- */

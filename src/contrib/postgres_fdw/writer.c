@@ -25,6 +25,7 @@ struct ForeignWriter {
     Str *texts;          /* of a row that comes back */
     StrBuf table, text;
     StrBuf whole_sql, rest_sql; /* for batch_rows, and for fewer */
+    LinkKept kept;              /* whole_sql on the server */
 };
 
 /* One request: some rows of a ForeignRows. */
@@ -261,11 +262,15 @@ static Status take_answer(void *arg, ClientMessage m)
 static void write_changes(void *arg, Link *link)
 {
     const Portion *p = arg;
-    const ForeignWriter *w = p->w;
+    ForeignWriter *w = p->w;
     for (uint32_t first = 0; first < p->n; first += w->batch_rows) {
         const uint32_t n_rows = MIN(w->batch_rows, p->n - first);
-        if (first == 0 || n_rows < w->batch_rows) {
-            link_put_parse(link, strbuf_str(n_rows < w->batch_rows ? &w->rest_sql : &w->whole_sql), NULL, 0);
+        if (n_rows < w->batch_rows) {
+            link_put_parse(link, strbuf_str(&w->rest_sql), NULL, 0);
+        } else if (w->batch_rows > 1) {
+            link_put_kept_parse(link, strbuf_str(&w->whole_sql), &w->kept);
+        } else if (first == 0) {
+            link_put_parse(link, strbuf_str(&w->whole_sql), NULL, 0);
         }
         link_put_bind(link, "", (LinkValues){p->values + (size_t)first * values_of_row(w), n_rows * values_of_row(w)});
         link_put_execute(link, "", 0);
