@@ -17,13 +17,16 @@ from pgwire import PgError
 COLUMNS = "id int, k smallint, b bigint, n numeric(8, 2), x float8, s text, v varchar(6), c char(3), d date," \
           " at timestamptz, f bool, a int[], j jsonb, u uuid, y bytea"
 ROWS = r"""select i, nullif(i % 7, 6), (i * 7919 % 101)::bigint * 100000000, nullif(i % 23, 3) / 4.0, (i % 17) / 8.0,
-    (array['', 'a', 'B', 'it''s', 'a\b', 'é"{', 'a b', null])[1 + i % 8] || case when i % 3 = 0 then i::text else '' end,
+    (array['', 'a', 'B', 'it''s', 'a\b',
+    'é"{', 'a b', null])[1 + i % 8] || case when i % 3 = 0 then i::text else '' end,
     nullif('v' || i % 5, 'v0'), (array['a', 'ab ', null])[1 + i % 3], date '2020-02-20' + nullif(i % 20, 1),
     timestamptz '2020-03-28 12:00+01' + i * interval '37 min', nullif(i % 3, 2) = 0, array[i % 4, nullif(i % 5, 0)],
-    jsonb_build_object('p', i % 3, 'q', 'w' || i % 4), md5((i % 9)::text)::uuid, decode(lpad(to_hex(i % 6), 4, '0'), 'hex')
+    jsonb_build_object('p', i % 3, 'q', 'w' || i % 4), md5((i % 9)::text)::uuid,
+    decode(lpad(to_hex(i % 6), 4, '0'), 'hex')
     from generate_series(1, 600) i"""
 TABLES = ["on_postgres", "on_rustdb", "spread"]
-NUMBERS = ["t.id", "t.k", "t.b", "t.n", "t.x", "t.a[1]", "t.a[2]", "length(t.s)", "(t.j ->> 'p')::int", "t.d - date '2020-01-01'",
+NUMBERS = ["t.id", "t.k", "t.b", "t.n", "t.x", "t.a[1]", "t.a[2]", "length(t.s)", "(t.j ->> 'p')::int",
+           "t.d - date '2020-01-01'",
            "extract(day from t.d)"]
 TEXTS = ["t.s", "t.v", "t.c", "t.j ->> 'q'", "t.k::text"]
 TEXT_VALUES = ["''", "'a'", "'v2'", "'it''s'", r"'a\b'", "'w1'", "'ab'", "(select min(s) from near)", "null::text"]
@@ -50,7 +53,8 @@ class Maker:
         if depth == 0 or self.random.random() < 0.5:
             return self.pick(*NUMBERS)
         a, b = self.number(depth - 1), self.pick(self.small, lambda: self.number(depth - 1))
-        return self.pick(f"(({a}) + ({b}))", f"(({a}) - ({b}))", f"coalesce({a}, {b})", f"greatest({a}, {b})", f"abs({a})",
+        return self.pick(f"(({a}) + ({b}))", f"(({a}) - ({b}))", f"coalesce({a}, {b})", f"greatest({a}, {b})",
+                         f"abs({a})",
                          f"nullif({a}, {b})", f"(- ({a}))", f"here({a})",
                          lambda: f"case when {self.condition(0)} then {a} else {b} end",
                          f"case t.k when 1 then {a} when 2 then {b} end")
@@ -66,17 +70,21 @@ class Maker:
             return self.pick(f"({a} and {b})", f"({a} or {b})", f"not ({a})", f"({a}) is not true")
         sign = self.pick("=", "<>", "<", ">=", "is distinct from")
         return self.pick(
-            lambda: f"({self.number(1)}) {sign} {self.small()}", lambda: f"({self.number(1)}) {sign} ({self.number(1)})",
+            lambda: f"({self.number(1)}) {sign} {self.small()}",
+            lambda: f"({self.number(1)}) {sign} ({self.number(1)})",
             lambda: f"({self.text()}) {sign} {self.pick(*TEXT_VALUES)}", lambda: f"({self.text()}) like 'a%'",
             lambda: f"({self.pick(*NUMBERS, *TEXTS, *OTHERS)}) is null", lambda: f"t.k in (1, {self.small()}, 4)",
             lambda: f"t.id between {self.small()} and 400", "t.f", "t.v not in ('v1', 'v2')", "t.a && '{1}'",
             f"t.d {sign} '2020-03-01'", f"t.at {sign} '2020-04-03 10:00'", "t.at > now() - interval '100 years'",
-            "t.at::date = t.d + 30", """t.j @> '{"p": 1}'""", r"t.y > '\x0002'", r"t.s ~ '^\w\d+$'", "(t.k, t.id) > (3, 200)",
+            "t.at::date = t.d + 30", """t.j @> '{"p": 1}'""", r"t.y > '\x0002'", r"t.s ~ '^\w\d+$'",
+            "(t.k, t.id) > (3, 200)",
             "t.k = any (array(select k from near))", "exists (select from near where near.k = t.k and near.id < 90)",
-            "t.id not in (select id from near)", "t.s in (select s from near)", "date_bin('2 days', t.at, '2020-01-01Z') < t.at")
+            "t.id not in (select id from near)", "t.s in (select s from near)",
+                         "date_bin('2 days', t.at, '2020-01-01Z') < t.at")
 
     def where(self):
-        return self.pick("", lambda: f"where {self.condition()}", lambda: f"where {self.condition()} and {self.condition()}")
+        return self.pick("", lambda: f"where {self.condition()}",
+                         lambda: f"where {self.condition()} and {self.condition()}")
 
     def value(self):
         return self.pick(self.number, self.text, lambda: self.pick(*OTHERS))
@@ -102,21 +110,26 @@ class Maker:
         plain = self.pick("t.k", "t.v", "t.f", "t.d", "t.k % 2", "upper(t.v)")
         return self.pick(
             lambda: (f"select {self.value()}, {self.value()} from @ t {self.where()}", False),
-            lambda: (f"select {self.value()}, t.id from @ t {self.where()} order by {self.value()}{self.direction()}, t.id"
+            lambda: (f"select {self.value()}, t.id from @ t {self.where()}"
+                     f" order by {self.value()}{self.direction()}, t.id"
                      f" {self.limit()} {self.pick('', '', 'for update', 'for share skip locked')}", True),
             lambda: (f"select {self.aggregate()}, {self.aggregate()} from @ t {self.where()}", True),
             lambda: (f"select {plain}, {self.aggregate()}, count(*) from @ t {self.where()} group by 1"
                      f" {self.pick('', 'having count(*) > 20', 'having here(sum(t.id)) > 900')}"
                      f" order by {self.pick('', '3 desc, ')}1{self.direction()} {self.limit()}", True),
             lambda: (f"select near.id, t.id from near {join} @ t on near.{key} = t.{key} {self.where()}", False),
-            lambda: (f"select n.id, t.id from near n {join} (select * from @ t {self.where()}) t on n.id = t.k and n.f", False),
+            lambda: (f"select n.id, t.id from near n {join} (select * from @ t {self.where()}) t on n.id = t.k"
+                     " and n.f", False),
             lambda: (f"select n.id, (select {self.aggregate()} from @ t where t.{key} = n.{key}) from near n", False),
-            lambda: (f"select n.id, l.id from near n, lateral (select t.id from @ t where t.k = n.k and {self.condition(1)}"
+            lambda: ("select n.id, l.id from near n, lateral (select t.id from @ t where t.k = n.k"
+                     f" and {self.condition(1)}"
                      " order by t.id desc limit 2) l", False),
-            lambda: (f"select n.id from near n where {self.pick('', 'not')} exists (select from @ t where t.{key} = n.{key}"
+            lambda: (f"select n.id from near n where {self.pick('', 'not')} exists (select from @ t"
+                     f" where t.{key} = n.{key}"
                      f" and {self.condition(1)})", False),
             lambda: (f"select t.id, o.id from @ t join @ o on o.id = t.k {self.where()}", False),
-            lambda: (f"select count(*), sum(id) from (select t.id from @ t {self.where()} order by t.id {self.limit()}) t"
+            lambda: (f"select count(*), sum(id) from (select t.id from @ t {self.where()}"
+                     f" order by t.id {self.limit()}) t"
                      " where id > 2", True),
             lambda: (f"select distinct on (t.k) t.k, t from @ t {self.where()} order by t.k, t.id desc", True),
             lambda: (f"select t.id, sum(t.n) over (partition by t.k order by t.id) from @ t {self.where()}", False),
@@ -199,7 +212,8 @@ def create_tables():
         create foreign table on_rustdb ({COLUMNS}) server rdb options (table_name 'whole');
         create table spread ({COLUMNS}) partition by range (id);
         create table spread0 partition of spread for values from (0) to (200);
-        create foreign table spread1 partition of spread for values from (200) to (400) server pg options (table_name 'part');
+        create foreign table spread1 partition of spread for values from (200) to (400) server pg
+        options (table_name 'part');
         create foreign table spread2 partition of spread default server rdb options (table_name 'part');
         insert into on_postgres table plain; insert into on_rustdb table plain; insert into spread table plain;
         analyze on_rustdb, spread""")

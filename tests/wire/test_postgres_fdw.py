@@ -2,7 +2,8 @@
 
     tests/wire/test_postgres_fdw.py PROGRAM
 
-tests/sql/random_foreign.py compares answers, also of PostgreSQL, and test_postgres_fdw_failures.py has the servers that fail.
+tests/sql/random_foreign.py compares answers, also of PostgreSQL,
+and test_postgres_fdw_failures.py has the servers that fail.
 """
 import concurrent.futures
 import itertools
@@ -51,7 +52,8 @@ def clauses_go_to_the_server():
             ("select s from f group by s having count(*) > 1", "SELECT s FROM t GROUP BY s HAVING (count(*) > 1)"),
             ("select s from f where random() < 2 limit 1", "SELECT s FROM t"),
             ('select id from f where s < \'b\' collate "POSIX"', "SELECT id, s FROM t"),
-            ("update f set id = id + 1 where s = 'x' returning s", "UPDATE t SET id = (id + 1) WHERE (s = 'x') RETURNING s"),
+            ("update f set id = id + 1 where s = 'x' returning s",
+             "UPDATE t SET id = (id + 1) WHERE (s = 'x') RETURNING s"),
             ("delete from f", "DELETE FROM t"),
             ("delete from f where random() < 2", "SELECT ctid, tableoid FROM t FOR UPDATE")]:
         assert sent(c, sql) == [wanted], (sql, sent(c, sql))
@@ -73,7 +75,8 @@ def a_join_sends_its_keys():
     c = tables()
     c.query("insert into t select i, 'k\"\\' || i from generate_series(1, 5000) i")
     for n in 3, 300:
-        c.query(f"drop table if exists near; create table near as select * from t where id <= {n} union select null, null")
+        c.query("drop table if exists near;"
+                f" create table near as select * from t where id <= {n} union select null, null")
         c.query("analyze near")
         for query in ("select from near join f using (id)", "select f.id from near left join f using (s)",
                       "select from f where id::bigint in (select id::bigint from near)"):
@@ -104,7 +107,8 @@ def a_value_that_does_not_fit_names_its_column():
     c = tables("id int, s int", "id int, s text")
     c.query("insert into t values (1, 'x')")
     c.query("do $$ declare place text; begin perform s from f; exception when invalid_text_representation then"
-            " get stacked diagnostics place = pg_exception_context; assert place like 'column \"s\" of foreign table \"f\"%'; end $$")
+            " get stacked diagnostics place = pg_exception_context;"
+            " assert place like 'column \"s\" of foreign table \"f\"%'; end $$")
     fails(c, "select s from f", "22P02")
 
 
@@ -120,7 +124,8 @@ def long_rows_wait_in_a_file():
 def cursors_share_a_connection():
     c = tables(options=", fetch_size '2'")
     c.query("insert into t select generate_series(1, 9)")
-    c.query("begin; declare a cursor for select id from f order by 1; declare b cursor with hold for select id from f order by 1 desc")
+    c.query("begin; declare a cursor for select id from f order by 1;"
+            " declare b cursor with hold for select id from f order by 1 desc")
     for i in range(1, 5):
         expect(c, "fetch a", str(i))
         expect(c, "insert into f values (0); fetch b", str(10 - i))
@@ -131,11 +136,13 @@ def cursors_share_a_connection():
 
 def analyze_takes_a_sample():
     c = tables()
-    c.query("insert into t select i, (i % 4)::text from generate_series(1, 20000) i; analyze t; set default_statistics_target = 10")
+    c.query("insert into t select i, (i % 4)::text from generate_series(1, 20000) i; analyze t;"
+            " set default_statistics_target = 10")
     for method in "off", "auto", "random":
         c.query(f"alter foreign table f options (analyze_sampling '{method}'); analyze f")
         assert abs(float(one(c, "select reltuples from pg_class where oid = 'f'::regclass")) - 20000) < 4000
-        expect(c, "select n_distinct from pg_stats where schemaname = current_schema and tablename = 'f' and attname = 's'", "4")
+        expect(c, "select n_distinct from pg_stats where schemaname = current_schema and tablename = 'f'"
+               " and attname = 's'", "4")
         c.query("alter foreign table f options (drop analyze_sampling)")
     c.query("create foreign table g (id int) server self options (table_name 't', use_remote_estimate 'on')")
     assert "rows=20000 " in one(c, "explain select * from g")
@@ -161,7 +168,8 @@ def batches_of_two_tables_share_a_connection():
                create foreign table g partition of p for values with (modulus 2, remainder 1)
                    server self options (table_name 'u', batch_size '70')""")
     c.query("insert into p select generate_series(1, 9000); insert into f select generate_series(-5000, -1)")
-    expect(c, "select (select count(*) from t where id < 0), count(*), count(distinct id) from (table t union all table u) x",
+    expect(c, "select (select count(*) from t where id < 0), count(*), count(distinct id) from (table t"
+           " union all table u) x",
            "5000|14000|14000")
     expect(c, "select count(*) from u where satisfies_hash_partition('p'::regclass, 2, 0, id)", "0")
 
@@ -179,13 +187,15 @@ def the_server_decides_what_is_stored():
     fails(c, "insert into small values (10)", "44000")
     fails(c, "update small set id = 11 where id = 1", "44000")
     c.query("alter foreign table f options (updatable 'false', truncatable 'false')")
-    for statement in "insert into f values (9)", "update f set s = ''", "delete from f where random() < 0", "truncate f":
+    for statement in ("insert into f values (9)", "update f set s = ''", "delete from f where random() < 0",
+                      "truncate f"):
         fails(c, statement, "55000")
 
 
 def triggers_see_the_rows():
     c = tables()
-    c.query("""create table log (n serial, what text); create function note() returns trigger language plpgsql as $$ begin
+    c.query("""create table log (n serial, what text);
+               create function note() returns trigger language plpgsql as $$ begin
                    insert into log (what) values (concat_ws(' ', tg_when, tg_op, old, new));
                    if tg_level = 'STATEMENT' or new.id = 0 then return null; end if;
                    if tg_op = 'DELETE' then return old; end if;
@@ -194,9 +204,12 @@ def triggers_see_the_rows():
                create trigger b after insert or update or delete on f for each row execute function note();
                insert into f values (0, 'skipped'), (1, 'a'); update f set id = 2; delete from f;
                drop trigger a on f; drop trigger b on f;
-               create trigger c after update of s on f execute function note(); update f set s = ''; update f set id = 1""")
-    expect(c, "select what from log order by n", "BEFORE INSERT (0,skipped)", "BEFORE INSERT (1,a)", "AFTER INSERT (1,a!)",
-           "BEFORE UPDATE (1,a!) (2,a!)", "AFTER UPDATE (1,a!) (2,a!!)", "BEFORE DELETE (2,a!!)", "AFTER DELETE (2,a!!)",
+               create trigger c after update of s on f execute function note(); update f set s = '';
+               update f set id = 1""")
+    expect(c, "select what from log order by n", "BEFORE INSERT (0,skipped)", "BEFORE INSERT (1,a)",
+           "AFTER INSERT (1,a!)",
+           "BEFORE UPDATE (1,a!) (2,a!)", "AFTER UPDATE (1,a!) (2,a!!)", "BEFORE DELETE (2,a!!)",
+           "AFTER DELETE (2,a!!)",
            "AFTER UPDATE")
 
 
@@ -210,15 +223,18 @@ def a_row_is_changed_once_and_in_its_own_table():
 
 def partitions_may_be_foreign():
     c = tables()
-    c.query("""create table p (s text, id int) partition by range (id); create table low partition of p for values from (0) to (10);
-               alter table p attach partition f for values from (10) to (20); insert into p (id) values (1), (2), (11), (12)""")
+    c.query("""create table p (s text, id int) partition by range (id);
+               create table low partition of p for values from (0) to (10);
+               alter table p attach partition f for values from (10) to (20);
+               insert into p (id) values (1), (2), (11), (12)""")
     expect(c, "select tableoid::regclass, id from p order by id desc limit 3 for update", "f|12", "f|11", "low|2")
     assert sent(c, "update p set s = 'x' where id = 11") == ["UPDATE t SET s = 'x' WHERE (id = 11)"]
     expect(c, "update p set id = 13 where id = 1 returning tableoid::regclass", "f")
     fails(c, "update p set id = id + 10", "0A000", "cannot route")
     fails(c, "merge into p using (values (11)) v (id) on p.id = v.id when matched then delete", "0A000")
     c.query("""create role tenant; grant all on schema SCHEMA to tenant; grant all on p to tenant;
-               alter table p enable row level security; create policy odd on p using (id % 2 = 1); set role tenant""".replace("SCHEMA", c.schema))
+               alter table p enable row level security; create policy odd on p using (id % 2 = 1);
+               set role tenant""".replace("SCHEMA", c.schema))
     expect(c, "select id from p order by 1", "11", "13")
     fails(c, "insert into p (id) values (14)", "42501")
     fails(c, "update p set id = 14 where id = 11", "42501")
@@ -230,14 +246,16 @@ def a_projection_does_not_read_foreign_rows():
     c = tables()
     c.query("create table p (id int, s text) partition by range (id); alter table p attach partition f default")
     for table in "f", "p":
-        fails(c, f"create materialized view v with (incremental) as select * from {table}", "0A000", 'foreign table "f"')
+        fails(c, f"create materialized view v with (incremental) as select * from {table}", "0A000",
+              'foreign table "f"')
 
 
 # ---- transactions ----
 
 def savepoints_undo_remote_work():
     c = tables()
-    c.query("""begin; savepoint a; savepoint b; insert into f values (1); release b; insert into f values (2); rollback to a;
+    c.query("""begin; savepoint a; savepoint b; insert into f values (1); release b; insert into f values (2);
+               rollback to a;
                insert into f values (3); savepoint c; insert into f values (4); savepoint d; savepoint e;
                insert into f values (5); rollback to d; insert into f values (6); release c; savepoint g""")
     fails(c, "insert into f values (7); select id / 0 from f", "22012")
@@ -245,7 +263,8 @@ def savepoints_undo_remote_work():
     expect(c, "select count(*) from t", "0")
     expect(c, "commit; select count(*) from t", "3")
     c.query("""do $$ begin for i in 10..40 loop begin insert into f values (i); perform 1 / (i % 2);
-               exception when division_by_zero then end; end loop; commit; insert into f values (0); rollback; end $$""")
+               exception when division_by_zero then end; end loop; commit; insert into f values (0); rollback;
+               end $$""")
     expect(c, "select count(*), min(id) from t where id not between 1 and 9", "15|11")
 
 
@@ -278,10 +297,13 @@ def row_locks_are_taken_there():
 
 def connections_are_kept_until_something_changes():
     c = tables()
-    c.query(f"create server extra foreign data wrapper postgres_fdw options (port '{SERVER.port}', application_name 'one');"
-            " create user mapping for public server extra; create view me as select current_setting('application_name') as name;"
+    c.query("create server extra foreign data wrapper postgres_fdw"
+            f" options (port '{SERVER.port}', application_name 'one');"
+            " create user mapping for public server extra;"
+            " create view me as select current_setting('application_name') as name;"
             " create foreign table far_me (name text) server extra options (table_name 'me');"
-            f" alter server extra options (host '{SERVER.folder}', parallel_commit 'on', parallel_abort 'on'); prepare q as table far_me")
+            f" alter server extra options (host '{SERVER.folder}', parallel_commit 'on', parallel_abort 'on');"
+            " prepare q as table far_me")
     listed = "select * from postgres_fdw_get_connections() order by 1"
     expect(c, "table f; execute q", "one")
     expect(c, listed, "extra|t", "self|t")
@@ -300,7 +322,8 @@ def connections_are_kept_until_something_changes():
 def a_single_byte_database_sends_its_bytes():
     SERVER.sql("create database bytes encoding 'SQL_ASCII' template template0")
     c = SERVER.connect(database="bytes", client_encoding="SQL_ASCII")
-    c.query("create extension postgres_fdw; create server self foreign data wrapper postgres_fdw options (dbname 'bytes');"
+    c.query("create extension postgres_fdw;"
+            " create server self foreign data wrapper postgres_fdw options (dbname 'bytes');"
             " create user mapping for public server self; create table t (s text);"
             " create foreign table f (s text) server self options (table_name 't')")
     c.query(r"insert into f values (E'\351\200'), ('é')")
@@ -310,12 +333,14 @@ def a_single_byte_database_sends_its_bytes():
 
 if __name__ == "__main__":
     with Server(sys.argv[1]) as SERVER:
-        SERVER.sql("create extension postgres_fdw; create extension hstore; create server self foreign data wrapper postgres_fdw;"
+        SERVER.sql("create extension postgres_fdw; create extension hstore;"
+                   " create server self foreign data wrapper postgres_fdw;"
                    " create user mapping for public server self options (password_required 'false')")
-        tap.run(clauses_go_to_the_server, only_listed_extensions_are_sent, a_join_sends_its_keys, names_and_values_stay_text,
-                a_text_column_may_be_an_enum_there, a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file,
-                cursors_share_a_connection, analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored,
-                triggers_see_the_rows, a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
+        tap.run(clauses_go_to_the_server, only_listed_extensions_are_sent, a_join_sends_its_keys,
+                names_and_values_stay_text, a_text_column_may_be_an_enum_there,
+                a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file, cursors_share_a_connection,
+                analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored, triggers_see_the_rows,
+                a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
                 a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes)

@@ -1,4 +1,4 @@
-"""postgres_fdw with a remote server that is slow, gone or wrong, and with roles that must not borrow the server's access.
+"""postgres_fdw with a remote server that is slow, gone or wrong, and with roles that need a password.
 
     tests/wire/test_postgres_fdw_failures.py PROGRAM
 
@@ -24,9 +24,11 @@ SECRET = "open-sesame"
 def foreign_table(c, server_options, table="t", mapping=""):
     """Returns the name of a new foreign table on a server of its own, which has the same name."""
     name = f"far{next(NUMBERS)}"
-    c.query(f"create server {name} foreign data wrapper postgres_fdw options (application_name '{name}' {server_options});"
+    c.query(f"create server {name} foreign data wrapper postgres_fdw"
+            f" options (application_name '{name}' {server_options});"
             f" create user mapping for public server {name} {mapping};"
-            f" create foreign table {name} (s text) server {name} options (table_name '{table}'); grant all on {name} to public")
+            f" create foreign table {name} (s text) server {name} options (table_name '{table}');"
+            f" grant all on {name} to public")
     return name
 
 
@@ -97,7 +99,7 @@ def data_row(body):
 
 @contextlib.contextmanager
 def fake_server(answers, floods=False):
-    """Yields options for a server that sends the next of `answers` whenever it receives something, and then is silent."""
+    """Yields options for a server that replies to each request with the next of `answers`, and then is silent."""
     def serve(peer):
         with peer, contextlib.suppress(OSError):
             for answer in answers:
@@ -143,7 +145,8 @@ def a_timeout_ends_every_wait():
         expect(c, "select count(*) from postgres_fdw_get_connections()", "0")
 
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
-        for done in [pool.submit(times_out, *case) for case in [([],), ([LOGIN],), ([LOGIN, READY],), ([LOGIN, READY], True)]]:
+        for done in [pool.submit(times_out, *case)
+                     for case in [([],), ([LOGIN],), ([LOGIN, READY],), ([LOGIN, READY], True)]]:
             done.result()
 
 
@@ -174,7 +177,8 @@ def a_view_uses_the_mapping_of_its_owner():
     c.query(f"drop user mapping for public server {far}; create user mapping for postgres server {far};"
             f" create view by_owner as table {far}; create view by_user with (security_invoker) as table {far};"
             " grant all on by_owner, by_user to clerk; set role clerk")
-    expect(c, "insert into by_owner values ('mine'); delete from by_owner where s = 'mine' and random() < 2 returning s", "mine")
+    expect(c, "insert into by_owner values ('mine');"
+           " delete from by_owner where s = 'mine' and random() < 2 returning s", "mine")
     for statement in "table by_user", "insert into by_user values ('')", f"table {far}":
         fails(c, statement, "42704", "user mapping")
 
@@ -198,10 +202,11 @@ def the_past_and_projections_are_refused():
 
 if __name__ == "__main__":
     with Server(sys.argv[1], "--set", "run_tokens=1", "--set", "log_statement=all") as SERVER:
-        SERVER.sql(f"create extension postgres_fdw; create role clerk login password '{SECRET}'; create table t (s text);"
+        SERVER.sql(f"create extension postgres_fdw; create role clerk login password '{SECRET}';"
+                   " create table t (s text);"
                    " grant all on t to clerk; create view slow as select pg_sleep(600)::text as s")
         tap.run(a_cancel_ends_the_remote_statement, an_idle_connection_is_replaced,
-                a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there, wrong_answers_are_errors,
-                a_timeout_ends_every_wait, a_plain_role_needs_a_password_that_the_server_asks_for,
-                a_view_uses_the_mapping_of_its_owner, only_a_superusers_server_may_name_files,
-                the_past_and_projections_are_refused)
+                a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there,
+                wrong_answers_are_errors, a_timeout_ends_every_wait,
+                a_plain_role_needs_a_password_that_the_server_asks_for, a_view_uses_the_mapping_of_its_owner,
+                only_a_superusers_server_may_name_files, the_past_and_projections_are_refused)
