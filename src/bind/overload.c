@@ -672,7 +672,7 @@ static Status add_function(Candidates *c, const FnRow *fn, uint32_t place, const
     }
     x->place = place;
     TRY(user_fn(fn) != NULL ? note_declared(c->coercer, call, x) : ST_OK);
-    if (fn->oid >= OID_FIRST_NORMAL) {
+    if (fn->oid >= OID_FIRST_NORMAL || (x->spread && builtin_gives_way(fn->oid))) { /* No other can be hidden. */
         add_candidate(c);
     } else {
         c->n++;

@@ -691,7 +691,22 @@ SYS_FN(column_updatable)
     return ST_OK;
 }
 
+/* The filters of bind/range/version_shape.c call it for a row that they hide from pg_dump. */
+SYS_FN(omit_from_dump)
+{
+    const Str what = sys_str(r, 0);
+    const char *message =
+        arena_printf(r->cx->arena, "a dump leaves out %.*s unless postgres_version is 18", (int)what.len, what.p);
+    if (message == NULL) {
+        return ctx_nomem(r->cx, what.len);
+    }
+    r->session->warn(r->session->arg, message);
+    r->value.b = false;
+    return ST_OK;
+}
+
 static const KernelDef kernels[] = {
+    SYS("rustdb_omit_from_dump", omit_from_dump),
     SYS("pg_get_expr", get_expr, FN_READS_CATALOG | FN_ANY_ROLE),
     SYS("pg_get_expr_ext", get_expr, FN_READS_CATALOG | FN_ANY_ROLE),
     SYS("pg_get_indexdef", get_indexdef, FN_READS_CATALOG | FN_ANY_ROLE),

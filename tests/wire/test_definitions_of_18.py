@@ -35,7 +35,8 @@ def sqlstate(connection, sql):
 
 
 def run(server, program, *arguments, script=""):
-    env = {**os.environ, "PGHOST": server.host, "PGPORT": str(server.port), "PGUSER": "postgres"}
+    env = {**os.environ, "PGHOST": server.host, "PGPORT": str(server.port), "PGUSER": "postgres",
+           "PGAPPNAME": "nightly"}  # The server must recognise pg_dump without its name.
     return subprocess.run([PROGRAMS / program, *arguments], input=script, env=env, check=True, capture_output=True,
                           encoding="utf-8").stdout
 
@@ -51,12 +52,41 @@ def a_dump_of_version_15_keeps_constraints_and_tablespaces():
                                 FOREIGN KEY (sku, PERIOD valid) REFERENCES price (sku, PERIOD valid))
                                 PARTITION BY LIST (sku);
             CREATE TABLE other_offer PARTITION OF offer DEFAULT;
+            CREATE TABLE doubled (a int, b int GENERATED ALWAYS AS (a * 2)); INSERT INTO doubled VALUES (1);
+            ALTER DEFAULT PRIVILEGES GRANT SELECT ON LARGE OBJECTS TO PUBLIC;
             INSERT INTO price VALUES ('[1,2)', '[2030-01-01,)', -1);
             INSERT INTO offer VALUES ('[1,2)', '[2031-01-01,)', 7)""")
         run(target, "psql", "-Xq", script=run(source, "pg_dumpall"))
-        for query in DEFINITIONS, PLACES, "TABLE offer":
+        for query in DEFINITIONS, PLACES, "TABLE offer", "TABLE doubled":
             assert rows(connect(target), query) == rows(c, query) != [], query
         assert os.listdir(location) == []
+        assert rows(c, "SELECT defaclobjtype FROM pg_default_acl") == [[b"L"]]
+
+
+def a_subscriber_of_version_16_finds_each_table_once():
+    with Server(sys.argv[1]) as server:
+        c = connect(server)
+        c.query("""CREATE TABLE t (a int, b int) PARTITION BY LIST (a); CREATE TABLE leaf PARTITION OF t DEFAULT;
+                   CREATE PUBLICATION leaves FOR TABLE leaf (b); CREATE PUBLICATION everything FOR ALL TABLES;
+                   CREATE PUBLICATION root FOR TABLE t WITH (publish_via_partition_root)""")
+        for names, wanted in (("'leaves', 'everything'", b"everything leaf, leaves leaf 2"),
+                              ("'leaves', 'root'", b"root t")):
+            assert rows(c, f"""SELECT string_agg(concat_ws(' ', pubname, relid::regclass, attrs), ', ' ORDER BY pubname)
+                FROM (SELECT (pg_get_publication_tables(VARIADIC array_agg(pubname::text))).* FROM pg_publication
+                      WHERE pubname IN ({names})) g JOIN pg_publication p ON p.oid = pubid""") == [[wanted]]
+        assert sqlstate(c, "SELECT pg_get_publication_tables('root', 'missing')") == "42704"
+
+
+def a_tablespace_can_be_emptied_after_it_was_the_default():
+    with Server(sys.argv[1]) as server:
+        c = connect(server)
+        c.query("""CREATE TABLESPACE fast LOCATION '/nowhere'; CREATE TABLE t (a int) TABLESPACE fast;
+            CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w;
+            SET default_tablespace = fast; CREATE FOREIGN TABLE f (a int) SERVER s;
+            SET default_tablespace = 'PG_DEFAULT'; ALTER DATABASE postgres SET TABLESPACE fast;
+            ALTER TABLE ALL IN TABLESPACE fast SET TABLESPACE pg_default;
+            ALTER DATABASE postgres SET TABLESPACE pg_default""")
+        assert sqlstate(c, "DROP TABLESPACE fast") is None
 
 
 def generated_columns_are_sent_if_the_publication_asks():
@@ -104,4 +134,5 @@ def policies_hide_no_row_from_a_foreign_key_with_a_period():
 
 
 tap.run(a_dump_of_version_15_keeps_constraints_and_tablespaces, generated_columns_are_sent_if_the_publication_asks,
+        a_subscriber_of_version_16_finds_each_table_once, a_tablespace_can_be_emptied_after_it_was_the_default,
         a_tablespace_that_another_database_is_about_to_use_stays, policies_hide_no_row_from_a_foreign_key_with_a_period)

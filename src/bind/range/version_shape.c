@@ -334,14 +334,16 @@ static Status apply(Binder *b, Scope *s, RangeItem *item, const ColumnChange *c,
     return ST_OK;
 }
 
+/* PGAPPNAME can change the name of pg_dump's session, but not the settings that pg_dump makes. */
+#define IS_PG_DUMP                                                                                                     \
+    "(current_setting('application_name') = 'pg_dump' OR current_setting('synchronize_seqscans') = 'off' AND "         \
+    "current_setting('search_path') = '' AND current_setting('transaction_read_only') = 'on')"
+
 /* A pg_dump before 18 would write the expression of a virtual column as a default. It is shown a stored column. */
 static Status hide_virtual_from_dumps(Binder *b, RangeItem *item)
 {
     const Expr *kind = NULL;
-    TRY(bind_value(b, item,
-                   "CASE WHEN attgenerated = 'v' AND current_setting('application_name') = 'pg_dump' THEN 's' "
-                   "ELSE attgenerated END",
-                   &kind));
+    TRY(bind_value(b, item, "CASE WHEN attgenerated = 'v' AND " IS_PG_DUMP " THEN 's' ELSE attgenerated END", &kind));
     item->columns[pg_attribute_attgenerated].expr = kind;
     return ST_OK;
 }
@@ -354,8 +356,7 @@ static Status hide_temporal_from_dumps(Binder *b, RangeItem *item)
 {
     const Expr *type = NULL;
     TRY(bind_value(b, item,
-                   "CASE WHEN conexclop IS NOT NULL AND contype <> 'f' AND "
-                   "current_setting('application_name') = 'pg_dump' THEN 'x' ELSE contype END",
+                   "CASE WHEN conexclop IS NOT NULL AND contype <> 'f' AND " IS_PG_DUMP " THEN 'x' ELSE contype END",
                    &type));
     item->columns[pg_constraint_contype].expr = type;
     return ST_OK;
@@ -419,11 +420,10 @@ const char *version_query(const Binder *b, const AstRangeVar *rv, const CatRelat
            "WHERE c.relkind IN ('r', 'p') AND c.oid >= '16384'";
 }
 
-Status bind_version_filter(Binder *b, const RangeItem *item, Logical **io)
+/* ---- hidden rows ---- */
+
+static Status hide_not_null_rows(Binder *b, const RangeItem *item, Logical **io)
 {
-    if (!reads_constraints(b, item->rel) || item->scan == NULL) {
-        return ST_OK;
-    }
     const LogicalColumn *column = &item->scan->columns.v[pg_constraint_contype];
     const LogicalColumn *domain = &item->scan->columns.v[pg_constraint_contypid];
     RangeColumn columns[] = {{.name = "contype"}, {.name = "contypid"}}; /* the item's own may have aliases */
@@ -433,4 +433,30 @@ Status bind_version_filter(Binder *b, const RangeItem *item, Logical **io)
     TRY(bind_logical(b, LOGICAL_FILTER, *io, NULL, io));
     return bind_value(b, &row, "contype <> 'n' OR contypid <> 0 AND current_setting('postgres_version') >= '17'",
                       &(*io)->u.filter.condition);
+}
+
+/* A pg_dump before 18 fails at default privileges on large objects, so any role could stop the dumps. */
+static Status hide_large_objects_from_dumps(Binder *b, const RangeItem *item, Logical **io)
+{
+    const LogicalColumn *column = &item->scan->columns.v[pg_default_acl_defaclobjtype];
+    RangeColumn type = {.name = "defaclobjtype"};
+    RangeItem row = {.columns = &type, .n_columns = 1};
+    TRY(expr_column(&b->c.b, column->id, &column->type, -1, &type.expr));
+    TRY(bind_logical(b, LOGICAL_FILTER, *io, NULL, io));
+    return bind_value(b, &row,
+                      "CASE WHEN defaclobjtype = 'L' AND current_setting('postgres_version') < '18' AND " IS_PG_DUMP
+                      " THEN pg_catalog.rustdb_omit_from_dump('default privileges on large objects') ELSE true END",
+                      &(*io)->u.filter.condition);
+}
+
+Status bind_version_filter(Binder *b, const RangeItem *item, Logical **io)
+{
+    if (item->scan == NULL || b->notes != NULL) {
+        return ST_OK;
+    }
+    if (item->rel->oid == cat_table_defs[CAT_pg_default_acl].oid && b->stored == 0 && b->c.view != NULL &&
+        feature_is_active(b->c.view->catalog, FEATURE_DDL_OF_18)) {
+        return hide_large_objects_from_dumps(b, item, io);
+    }
+    return reads_constraints(b, item->rel) ? hide_not_null_rows(b, item, io) : ST_OK;
 }

@@ -29,7 +29,7 @@ const char *version_query(const Binder *b, const AstRangeVar *rv, const CatRelat
 
 /*
  * Adds a filter to *io, the item's scan, that hides the stored not-null rows of pg_constraint. No version shows them as
- * they are stored.
+ * they are stored. For pg_default_acl, the filter hides from pg_dump what only that of version 18 can write.
  */
 STATUS bind_version_filter(Binder *b, const RangeItem *item, Logical **io);
 

@@ -221,23 +221,17 @@ static Status read_included(IndexParts *p, const AstIndexElem *e, CatKeyColumn *
     return ST_OK;
 }
 
-/* The index's columns are called after the table's, or after what computes them; later ones of one name get a number. */
-static Status name_columns(IndexParts *p, const AstIndexStmt *q)
+Status ddl_number_repeated_names(Ddl *d, const char **io_names, uint32_t n)
 {
-    uint32_t n = q->params.count + q->including.count;
     for (uint32_t i = 0; i < n; i++) {
-        const AstList *list = i < q->params.count ? &q->params : &q->including;
-        const AstIndexElem *e =
-            AST_CAST(list->items[i < q->params.count ? i : i - q->params.count], IndexElem, INDEX_ELEM);
-        const char *base = e->name.p != NULL ? e->name.p : bind_index_column_name(e->expr);
-        p->names[i] = base;
+        const char *base = io_names[i];
         for (uint32_t k = 0, number = 1; k < i; k++) {
-            if (strcmp(p->names[k], p->names[i]) == 0) { /* once more from the first one */
+            if (strcmp(io_names[k], io_names[i]) == 0) { /* once more from the first one */
                 char digits[16];
                 int len = snprintf(digits, sizeof digits, "%u", number++);
                 size_t most = utf8_clip(base, strlen(base), (size_t)(CAT_NAME_MAX - len));
-                p->names[i] = ddl_text(p->d, "%.*s%s", (int)most, base, digits);
-                if (p->names[i] == NULL) {
+                io_names[i] = ddl_text(d, "%.*s%s", (int)most, base, digits);
+                if (io_names[i] == NULL) {
                     return ST_OUT_OF_MEMORY;
                 }
                 k = UINT32_MAX;
@@ -245,6 +239,19 @@ static Status name_columns(IndexParts *p, const AstIndexStmt *q)
         }
     }
     return ST_OK;
+}
+
+/* The index's columns are called after the table's, or after what computes them. */
+static Status name_columns(IndexParts *p, const AstIndexStmt *q)
+{
+    uint32_t n = q->params.count + q->including.count;
+    for (uint32_t i = 0; i < n; i++) {
+        const AstList *list = i < q->params.count ? &q->params : &q->including;
+        const AstIndexElem *e =
+            AST_CAST(list->items[i < q->params.count ? i : i - q->params.count], IndexElem, INDEX_ELEM);
+        p->names[i] = e->name.p != NULL ? e->name.p : bind_index_column_name(e->expr);
+    }
+    return ddl_number_repeated_names(p->d, p->names, n);
 }
 
 static Status read_parts(IndexParts *p, const AstIndexStmt *q)

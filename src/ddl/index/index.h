@@ -56,6 +56,8 @@ STATUS ddl_add_exclusion(Ddl *d, const CatRelation *rel, const AstConstraint *c,
 /* Reconstructs an existing constraint as the parsed clause that would add it, without its name. */
 STATUS ddl_constraint_definition(Ddl *d, Oid constraint, AstConstraint **out_clause);
 
+/* Appends a number to each name of an index's column that an earlier column has. New names are in the arena. */
+STATUS ddl_number_repeated_names(Ddl *d, const char **io_names, uint32_t n);
 /* Finds the operator `name` for key `k` of the index. It is built in, or belongs to the extension of the key's type. */
 STATUS ddl_key_operator(Ddl *d, const CatIndex *x, unsigned k, const char *name, Oid *out_operator);
 /* Returns the exclusion constraint that the index enforces, or NULL if there is none. */

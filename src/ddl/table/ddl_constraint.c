@@ -119,8 +119,7 @@ static Status key_columns(Ddl *d, const CatRelation *rel, const AstConstraint *c
     return ST_OK;
 }
 
-static Status key_name(Ddl *d, const CatRelation *rel, const AstConstraint *c, const CatKeyColumn *keys, unsigned n,
-                       Str *out)
+static Status key_name(Ddl *d, const CatRelation *rel, const AstConstraint *c, const char **names, unsigned n, Str *out)
 {
     *out = c->name;
     if (c->name.p != NULL) {
@@ -130,10 +129,6 @@ static Status key_name(Ddl *d, const CatRelation *rel, const AstConstraint *c, c
         return ddl_choose_name(d, rel->schema, rel->name, NULL, "pkey", DDL_NAME_INDEX_OF_CONSTRAINT, out);
     }
     char joined[DDL_JOINED_BYTES];
-    const char *names[32];
-    for (unsigned i = 0; i < n; i++) {
-        names[i] = rel->columns[keys[i].attnum - 1].name;
-    }
     ddl_join_names(names, n, joined);
     return ddl_choose_name(d, rel->schema, rel->name, joined, "key", DDL_NAME_INDEX_OF_CONSTRAINT, out);
 }
@@ -203,8 +198,14 @@ static Status add_key(Ddl *d, const CatRelation *rel, const AstConstraint *c, St
     }
     unsigned all = n;
     TRY(included_columns(d, rel, c, keys, &all));
-    TRY(key_name(d, rel, c, keys, all, &name));
+    const char *names[CAT_INDEX_COLUMNS_MAX];
+    for (unsigned i = 0; i < all; i++) {
+        names[i] = rel->columns[keys[i].attnum - 1].name;
+    }
+    TRY(ddl_number_repeated_names(d, names, all));
+    TRY(key_name(d, rel, c, names, all, &name));
     CatIndexNew x = {.name = name,
+                     .names = names,
                      .unique = true,
                      .primary = primary,
                      .nulls_not_distinct = c->nulls_not_distinct,
@@ -391,13 +392,16 @@ static Status referenced_index(Ddl *d, const AstConstraint *c, ForeignKey *f)
 /* ON DELETE SET NULL (columns). */
 static Status reset_columns(Ddl *d, const AstConstraint *c, ForeignKey *f)
 {
-    f->n_reset = c->fk_delete_columns.count;
-    TRY(named_keys(d, f->child, c->fk_delete_columns.items, f->n_reset, f->reset));
-    for (uint32_t i = 0; i < f->n_reset; i++) {
+    TRY(named_keys(d, f->child, c->fk_delete_columns.items, c->fk_delete_columns.count, f->reset));
+    f->n_reset = 0;
+    for (uint32_t i = 0; i < c->fk_delete_columns.count; i++) {
         if (!has_key(f->keys, f->n, f->reset[i])) {
             return ddl_fail(d, -1, ST_INVALID_COLUMN_REFERENCE,
                             "column \"%s\" referenced in ON DELETE SET action must be part of foreign key",
                             c->fk_delete_columns.items[i].p);
+        }
+        if (!has_key(f->reset, f->n_reset, f->reset[i])) { /* The action cannot assign a column twice. */
+            f->reset[f->n_reset++] = f->reset[i];
         }
     }
     return ST_OK;

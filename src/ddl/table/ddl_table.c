@@ -628,7 +628,9 @@ static Status create(Ddl *d, const AstCreateStmt *q, const AstCreateForeignTable
     TRY(foreign != NULL ? foreign_table_create(d, foreign, schema, c.as_new, c.n_columns, &c.oid)
                         : catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
     TRY(set_persistence(d, q, c.oid, schema));
-    TRY(tablespace_place(d, c.oid, q->tablespace, q->partition_bound != NULL ? parents.v[0]->oid : 0));
+    if (foreign == NULL) {
+        TRY(tablespace_place(d, c.oid, q->tablespace, q->partition_bound != NULL ? parents.v[0]->oid : 0));
+    }
     TRY(default_acl_of_relation(d, 'r', c.oid, schema));
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
     TRY(q->of_type != NULL ? typed_table_set(d, c.oid, q->of_type) : ST_OK);

@@ -251,10 +251,30 @@ static Status move_one(Ddl *d, Oid oid, bool nowait, Oid stored)
     return tablespace_set(d, oid, stored);
 }
 
+/* `from` and `to` are values of reltablespace. */
+static Status move_assigned(Ddl *d, const AstMoveAllStmt *q, Oid from, Oid to, bool *io_any)
+{
+    CatRowSet rows;
+    TRY(catalog_tablespace_relations(d->cx, d->v, d->v->database, from, &rows));
+    for (const CatRow *row = rows.rows; row < rows.rows + rows.n; row++) {
+        bool moves = false;
+        TRY(is_owned_by(d, row->values, &q->roles, &moves));
+        if (!moves || !is_of_kind(row->values, q->object_kind)) {
+            continue;
+        }
+        const Status st = move_one(d, cat_get_oid(&row->values[pg_class_oid]), q->nowait, to);
+        if (st != ST_OK && st != ST_UNDEFINED_TABLE) { /* It may have been dropped during the wait. */
+            return st;
+        }
+        err_clear(d->cx->err);
+        *io_any = true;
+    }
+    return ST_OK;
+}
+
 Status ddl_move_all(Ddl *d, const AstMoveAllStmt *q)
 {
     Oid usual = 0, from = 0, to = 0;
-    CatRowSet rows;
     bool any = false;
     TRY(feature_require(d->v->catalog, FEATURE_TABLESPACES, q->from.p, d->cx->err));
     TRY(catalog_database_tablespace(d->cx, d->v, d->v->database, &usual));
@@ -270,19 +290,9 @@ Status ddl_move_all(Ddl *d, const AstMoveAllStmt *q)
     if (from == to) {
         return ST_OK;
     }
-    TRY(catalog_tablespace_relations(d->cx, d->v, d->v->database, from == usual ? 0 : from, &rows));
-    for (const CatRow *row = rows.rows; row < rows.rows + rows.n; row++) {
-        bool moves = false;
-        TRY(is_owned_by(d, row->values, &q->roles, &moves));
-        if (!moves || !is_of_kind(row->values, q->object_kind)) {
-            continue;
-        }
-        const Status st = move_one(d, cat_get_oid(&row->values[pg_class_oid]), q->nowait, to == usual ? 0 : to);
-        if (st != ST_OK && st != ST_UNDEFINED_TABLE) { /* It may have been dropped during the wait. */
-            return st;
-        }
-        err_clear(d->cx->err);
-        any = true;
+    TRY(move_assigned(d, q, from, to == usual ? 0 : to, &any));
+    if (from == usual) { /* Those above were assigned to it before it became the default. */
+        TRY(move_assigned(d, q, 0, to, &any));
     }
     if (!any) {
         session_notice(d->s, "NOTICE", ST_OK, NULL, "no matching relations in tablespace \"%s\" found",

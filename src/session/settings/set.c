@@ -91,9 +91,10 @@ static Status check_tablespace(Session *s, Str name)
     Oid oid = 0;
     TRY(session_prepare(s));
     TRY(catalog_tablespace_named(&s->cx, &s->view, name, &oid));
-    return oid != 0 ? ST_OK
-                    : err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
-                              "invalid value for parameter \"default_tablespace\": \"%.*s\"", (int)name.len, name.p);
+    return oid != 0 || str_eq_ascii_nocase(name, STR_LIT("pg_default")) /* as release 0.5 reads it */
+               ? ST_OK
+               : err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
+                         "invalid value for parameter \"default_tablespace\": \"%.*s\"", (int)name.len, name.p);
 }
 
 static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[CANONICAL_BYTES])
