@@ -80,7 +80,7 @@ class Maker:
             "(t.k, t.id) > (3, 200)",
             "t.k = any (array(select k from near))", "exists (select from near where near.k = t.k and near.id < 90)",
             "t.id not in (select id from near)", "t.s in (select s from near)",
-                         "date_bin('2 days', t.at, '2020-01-01Z') < t.at")
+            "date_bin('2 days', t.at, '2020-01-01Z') < t.at")
 
     def where(self):
         return self.pick("", lambda: f"where {self.condition()}",
