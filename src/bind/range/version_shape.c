@@ -417,7 +417,7 @@ const char *version_query(const Binder *b, const AstRangeVar *rv, const CatRelat
            "SELECT k.oid, k.name, c.relnamespace, 'n', false, false, k.validated, c.oid, '0', '0', '0', '0', ' ', ' ', "
            "' ', k.islocal, k.inhcount::int4, k.noinherit, ARRAY[k.attnum], NULL, NULL, NULL, NULL, NULL, NULL, NULL, "
            "'2606', c.xmin FROM pg_catalog.pg_class c, pg_catalog.rustdb_not_null_constraints(c.oid) k "
-           "WHERE c.relkind IN ('r', 'p') AND c.oid >= '16384'";
+           "WHERE c.relkind IN ('r', 'p', 'f') AND c.oid >= '16384'";
 }
 
 /* ---- hidden rows ---- */
