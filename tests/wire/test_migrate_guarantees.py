@@ -254,7 +254,7 @@ def check_loads_every_row():
         create or replace function fits(int) returns bool language sql as 'select $1 <> 2000';
         create domain d int; create table old (a d); create table heir () inherits (old); insert into heir values (0);
         alter table old add check (a > 0) not valid; alter domain d add check (value > 0) not valid""",
-             "template template0 locale 'C.utf8@euro'")
+             "template template0 locale 'C.utf8@other'")
     assert list(findings(x.run("check", ok=False))) == ["ROWS of public.t"]
     assert "invalid locale name" in findings(x.run("check", "--no-verify"), "warning")["DATABASE"]
 
@@ -373,14 +373,14 @@ def keyless_rows_that_print_alike_stay_apart():
 def settings_and_grantors_arrive_or_are_named():
     x = Move("create role hider superuser login; alter role hider set timezone = 'UTC'; create role giver;"
              "create table t (); grant select on t to giver with grant option; set role giver;"
-             "grant select on t to hider; reset role", "encoding 'LATIN1' template template0")
+             "grant select on t to hider; reset role", "encoding 'LATIN2' template template0")
     x.source += " user=hider"
     with configured("timezone", "America/Chicago"), configured("transform_null_equals", "on"):
         for step in "start", "finish":
             assert "SETTING transform_null_equals" in findings(x.run(step), "warning")
     stored = value(x.here(), "select setconfig from pg_db_role_setting join pg_database d on d.oid = setdatabase"
                              " where datname = current_database()")
-    assert "TimeZone=America/Chicago" in stored and "client_encoding=LATIN1" in stored
+    assert "TimeZone=America/Chicago" in stored and "client_encoding=LATIN2" in stored
     assert x.is_equal("select grantor::regrole, grantee::regrole, is_grantable from pg_class, aclexplode(relacl)"
                       " where relname = 't' and privilege_type = 'SELECT'")
 
