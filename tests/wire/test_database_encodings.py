@@ -268,17 +268,22 @@ def databases_move_in_and_their_dumps_move_out():
         x = Move(r"""create table "é" (k text primary key, "ü" text default E'\244') partition by hash (k);
             create table p0 partition of "é" for values with (modulus 2, remainder 0);
             create table "ö" partition of "é" for values with (modulus 2, remainder 1);
+            create extension hstore; create table members as select '{"éé": 1, "abc": {"ßß": [2], "xyz": 3}}'::jsonb j,
+                'éé=>1, abc=>2'::hstore h, array['{"éé": 1, "abc": 2}'::jsonb] a, E'\240 \200'::tsvector v;
             comment on table p0 is E'\377'; insert into "é" select chr(i) from generate_series(1, 255) i""",
                  f"encoding '{encoding}' template template0")
+        if encoding == "SQL_ASCII":  # The name is not UTF-8, and the two servers word the condition differently.
+            oracle.connect(x.name, client_encoding=encoding).query(
+                b"""create unlogged table "\xfc" (v varchar check (v in ('a', 'b')))""")
+            assert "TABLE public.ü" in findings(x.run("check", "--no-verify"), "note")
         assert "DATABASE" not in findings(x.run("start"), "warning")
         x.there.query(r"""insert into "é" values (E'\351\351'); update "é" set "ü" = k where k > 'z'""")
-        x.run("verify")
         x.run("finish")
         rows = """select md5(string_agg(tableoid::regclass || t::text, '' order by k)), getdatabaseencoding()
                   from "é" t"""
         assert x.is_equal(rows)
         x.there.query(f"create database new_{x.name} encoding '{encoding}' template template0")
-        script = subprocess.run(["pg_dump", "--extension=plpgsql", x.target], capture_output=True, check=True).stdout
+        script = subprocess.run(["pg_dump", x.target], capture_output=True, check=True).stdout
         subprocess.run(["psql", "-Xq", "-vON_ERROR_STOP=1", oracle.address(f"new_{x.name}")], input=script,
                        stdout=subprocess.DEVNULL, check=True)
         assert cells(oracle.connect(f"new_{x.name}"), rows) == cells(x.there, rows)

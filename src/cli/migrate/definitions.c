@@ -228,9 +228,25 @@ Status definitions_missing(Migration *m, bool repeats, Script *io_script)
 
 /* ---- the target's wording of the source's entries ---- */
 
+#define TRIAL_DATABASE "reworded"
+
+/* The database has the target's encoding, because a definition in SQL_ASCII need not be valid UTF-8. */
+static Status create_trial_database(Migration *m, const Address *address)
+{
+    Endpoint c = {0};
+    Status st = endpoint_open(&c, address, (EndpointKind){.is_target = true, .database = "postgres"}, &m->err);
+    if (st == ST_OK) {
+        st = RUN(&c, "CREATE DATABASE " TRIAL_DATABASE " TEMPLATE template0 ENCODING %L",
+                 encoding_name(m->target.encoding));
+    }
+    endpoint_close(&c);
+    return st;
+}
+
 static Status load_and_dump(Migration *m, const Script *script, const Address *address, Endpoint *c,
                             Script *io_reworded)
 {
+    TRY(create_trial_database(m, address));
     TRY(endpoint_open(c, address, (EndpointKind){.is_target = true}, &m->err));
     for (const Entry *e = script->v; e < script->v + script->n; e++) {
         const Status st = !e->is_global || !text_begins(e->object, "SETTING ") ? RUN(c, "%s", e->sql) : ST_OK;
@@ -248,7 +264,7 @@ static Status reword(Migration *m, const Script *script, Script *io_reworded)
     Address address = {0};
     Endpoint session = {0};
     report_activity(m->report, "comparing definitions", "objects", (int64_t)script->n);
-    Status st = trial_start(m, "postgres", &trial, &address);
+    Status st = trial_start(m, TRIAL_DATABASE, &trial, &address);
     st = st == ST_OK ? load_and_dump(m, script, &address, &session, io_reworded) : st;
     endpoint_close(&session);
     conninfo_done(&address.info);

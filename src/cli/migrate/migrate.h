@@ -457,6 +457,7 @@ typedef struct SourceTable {
     const char *filter;         /* "", or the WHERE clause of an extension's table */
     const char *stored;         /* the columns that are not generated */
     const char *compared;       /* all columns, those of the key first */
+    const char *sorts_members;  /* for each compared column, '1' if it holds jsonb, hstore or tsvector, else '0' */
     unsigned n_keys;
     int64_t rows; /* estimated */
     bool can_be_followed, is_followed, lacks_identity, is_of_extension;

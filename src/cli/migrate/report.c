@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/minmax.h"
+#include "base/text/scrub.h"
 #include "cli/connect_options.h"
 #include "cli/cli_int.h"
 #include "cli/migrate/migrate.h"
@@ -15,16 +16,24 @@
 
 enum { PROGRESS_US = 2 * 1000 * 1000 };
 
-/* Names and values come from a database, so no control character reaches a terminal. */
+/*
+ * Names and values come from a database, so no control character reaches a terminal. In JSON, a byte of SQL_ASCII that
+ * is not valid UTF-8 becomes the character with its number.
+ */
 static void put_text(Report *r, FILE *out, const char *text)
 {
-    for (const char *p = text; *p != '\0'; p++) {
+    const char *end = text + strlen(text);
+    for (const char *p = text; p < end; p++) {
+        const unsigned bytes = utf8_char_bytes(p, (size_t)(end - p));
         if (r->is_json && (*p == '"' || *p == '\\')) {
             (void)fprintf(out, "\\%c", *p);
-        } else if ((unsigned char)*p >= ' ' && *p != '\x7f') {
+        } else if (bytes > 1) {
+            (void)fwrite(p, 1, bytes, out);
+            p += bytes - 1;
+        } else if ((unsigned char)*p >= ' ' && *p != '\x7f' && (bytes == 1 || !r->is_json)) {
             (void)putc(*p, out);
         } else if (r->is_json) {
-            (void)fprintf(out, "\\u%04x", (unsigned)*p);
+            (void)fprintf(out, "\\u%04x", (unsigned char)*p);
         } else {
             (void)putc(' ', out);
         }

@@ -21,10 +21,14 @@ static const char TABLES[] =
     " configured AS (SELECT unnest(extconfig) AS id, unnest(extcondition) AS filter FROM pg_extension),"
     " with_code AS (SELECT relation FROM (SELECT indexrelid, indrelid FROM pg_index UNION ALL SELECT oid, stxrelid"
     " FROM pg_statistic_ext) o (id, relation) JOIN (" PLAIN_CODE ") d ON objid = id),"
+    " sorted_types AS (SELECT t.oid FROM pg_type t LEFT JOIN pg_type e ON e.oid = t.typelem"
+    " WHERE coalesce(e.typoutput, t.typoutput)::text ~ '(jsonb_|hstore_|tsvector)out$'),"
     " columns AS (SELECT attrelid, string_agg(quote_ident(attname), ',' ORDER BY attnum) FILTER (WHERE attgenerated ="
     " '') AS stored, string_agg(quote_ident(attname), ',' ORDER BY attnum = ANY (k.columns) DESC, attnum) FILTER"
-    " (WHERE is_compared) AS compared, count(*) FILTER (WHERE is_compared AND attnum = ANY (k.columns)) AS n_keys"
-    " FROM (SELECT attrelid, attname, attnum, attgenerated, attisdropped, attgenerated = '' OR attrelid NOT IN (TABLE"
+    " (WHERE is_compared) AS compared, count(*) FILTER (WHERE is_compared AND attnum = ANY (k.columns)) AS n_keys,"
+    " string_agg((atttypid IN (TABLE sorted_types))::int::text, '' ORDER BY attnum = ANY (k.columns) DESC, attnum)"
+    " FILTER (WHERE is_compared) AS sorted FROM (SELECT attrelid, atttypid, attname, attnum,"
+    " attgenerated, attisdropped, attgenerated = '' OR attrelid NOT IN (TABLE"
     " with_code) AS is_compared FROM pg_attribute) a LEFT JOIN keys k ON indrelid = attrelid WHERE attnum > 0 AND NOT"
     " attisdropped GROUP BY attrelid) SELECT format('%I.%I', nspname, relname), nspname || '.' || relname, x.filter,"
     " a.stored, a.compared, a.n_keys, greatest(reltuples::int8, pg_stat_get_live_tuples(c.oid)), relpersistence = 'p'"
@@ -32,7 +36,8 @@ static const char TABLES[] =
     " (SELECT attrelid FROM pg_attribute WHERE attgenerated = 'v')), c.oid IN (SELECT prrelid FROM"
     " pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given WHERE pubname = publication), relreplident"
     " <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL, c.oid IN (TABLE with_code), ARRAY[nspname, relname],"
-    " c.oid || ' ' || v.version FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON"
+    " c.oid || ' ' || v.version, a.sorted"
+    " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON"
     " x.id = c.oid LEFT JOIN identities i ON i.indrelid = c.oid LEFT JOIN versions v ON v.id = c.oid LEFT JOIN"
     " columns a ON attrelid = c.oid WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog',"
     " 'information_schema', 'rustdb_migrate') AND (x.id IS NOT NULL OR c.oid NOT IN (SELECT objid FROM pg_depend"
@@ -63,7 +68,8 @@ Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
                                   .is_of_extension = rows_true(&rows, i, 10),
                                   .plan_runs_code = rows_true(&rows, i, 11),
                                   .key = rows_text(&rows, i, 12),
-                                  .version = rows_text(&rows, i, 13)};
+                                  .version = rows_text(&rows, i, 13),
+                                  .sorts_members = rows_text(&rows, i, 14)};
     }
     *out_tables = (Tables){tables, rows.n};
     return ST_OK;

@@ -7,9 +7,11 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/rng.h"
 #include "base/text/scrub.h"
 #include "cli/migrate/migrate.h"
 #include "os/thread.h"
+#include "types/text/encoding.h"
 
 enum { BUCKETS = 1 << 16, BUCKETS_NAMED = 10, KEY_BYTES_SHOWN = 200, ROWS_PER_TURN = 1024, HOLD_US = SECOND_US };
 
@@ -72,16 +74,54 @@ static Status find_suspect(Comparison *x, Str key, uint64_t hash, Sum **out_sum)
     return ST_OK;
 }
 
+/* Returns a hash of the members of a value that does not depend on their order. */
+static uint64_t hash_members(Str value)
+{
+    uint64_t sum = 0;
+    size_t start = 0;
+    for (size_t at = 0; at <= value.len; at++) {
+        const char c = at < value.len ? value.p[at] : ',';
+        if (c == ',' || c == '{' || c == '}' || (c == ' ' && (at == 0 || value.p[at - 1] != ':'))) {
+            sum += XXH3_64bits(value.p + start, at - start);
+            start = at + 1;
+        }
+    }
+    return sum;
+}
+
+/*
+ * Returns the hash of a row, or of its first columns. jsonb, hstore and tsvector sort their members by their bytes,
+ * which beyond ASCII are UTF-8 in the target but may be others in the source. Then that order must not count.
+ */
+static uint64_t hash_columns(const Comparison *x, Str row)
+{
+    const char *sorts = x->table->sorts_members;
+    if (x->job->all->migration->source.encoding == ENC_UTF8 || strchr(sorts, '1') == NULL) {
+        return XXH3_64bits(row.p, row.len);
+    }
+    uint64_t hash = 0;
+    for (size_t at = 0, end = 0; at < row.len; at = end + 1) {
+        for (end = at; end < row.len && row.p[end] != '\t' && row.p[end] != '\n';) {
+            end++;
+        }
+        const Str value = {row.p + at, end - at};
+        const bool ignores_order = *sorts == '1' && ascii_prefix(value) < value.len;
+        hash = mix64(hash) ^ (ignores_order ? hash_members(value) : XXH3_64bits(value.p, value.len));
+        sorts += *sorts != '\0';
+    }
+    return hash;
+}
+
 static Status take_row(Comparison *x, Str row, int sign)
 {
     const Str key = key_of(x->table, row);
-    const uint64_t key_hash = XXH3_64bits(key.p, key.len);
+    const uint64_t key_hash = hash_columns(x, key);
     Sum *sum = &x->buckets[key_hash % BUCKETS];
     if (x->names && is_zero(*sum)) {
         return ST_OK;
     }
     TRY(x->names ? find_suspect(x, key, key_hash, &sum) : ST_OK);
-    sum->hashes += (uint64_t)sign * XXH3_64bits(row.p, row.len);
+    sum->hashes += (uint64_t)sign * hash_columns(x, row);
     sum->rows += sign;
     return ST_OK;
 }
