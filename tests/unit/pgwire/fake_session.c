@@ -16,6 +16,7 @@
 #include "session/cluster/carry.h"
 #include "session/cluster/cluster_key.h"
 #include "session/engine/start_check.h"
+#include "session/log/server_log.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
 #include "distributed/batch.h"
@@ -668,6 +669,18 @@ const Error *session_error(const Session *s)
 void session_log_error(Session *s)
 {
     (void)s;
+}
+void session_log_authorized(Session *s, const char *encryption)
+{
+    (void)s, (void)encryption;
+}
+void session_log_end(Session *s, const Error *problem)
+{
+    (void)s, (void)problem;
+}
+void session_log_disconnection(Session *s, int64_t lasted_us)
+{
+    (void)s, (void)lasted_us;
 }
 
 /* Statements here are interrupted only while they run, and have nothing to undo: tests/wire/test_interrupts.py has the rest. */
