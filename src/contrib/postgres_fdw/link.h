@@ -21,6 +21,9 @@
 #include "contrib/postgres_fdw/postgres_fdw.h"
 #include "session/statement/foreign_tables.h"
 
+/* The server keeps two statements: the INSERT of a whole batch, and that of the rows that are left over. */
+typedef enum LinkSlot { LINK_WHOLE_BATCH, LINK_REST, LINK_KEPT_STATEMENTS } LinkSlot;
+
 typedef struct Link {
     struct Link *next;
     Session *session;
@@ -39,11 +42,12 @@ typedef struct Link {
     uint64_t transaction;      /* counts them */
     VEC(uint32_t) savepoints;  /* for each remote one, the innermost local Savepoint.number when it was set */
     uint64_t n_portals;        /* so far, for their names */
-    uint64_t n_kept;           /* statements that link_put_kept_parse has sent; the server has only the last */
     const char *parsed_last;   /* the name of the statement that link_put_bind binds */
     StrBuf closing;            /* Close messages for the next request */
     StrBuf request;            /* that is being written */
     uint32_t n_own_statements; /* at its start, whose answers the caller does not see */
+
+    uint64_t n_kept[LINK_KEPT_STATEMENTS]; /* statements that have been sent for a slot; the server has the last */
 } Link;
 
 /* The links of a session. Block.foreign points to it. */
@@ -85,9 +89,11 @@ typedef struct LinkValues {
     uint32_t n;
 } LinkValues;
 
-/* Identifies a statement that the server has parsed for an earlier request. All zero at first. */
+/* Identifies a statement that the server has parsed for an earlier request. */
 typedef struct LinkKept {
-    uint64_t number, transaction;
+    LinkSlot slot;
+    uint64_t number; /* 0 = it has not been sent */
+    uint64_t transaction;
 } LinkKept;
 
 /* These append to link->request. `types` may be NULL, and then the server infers them. "" is the unnamed portal. */

@@ -70,11 +70,14 @@ void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types)
 
 void link_put_kept_parse(Link *link, Str sql, LinkKept *io_kept)
 {
-    static const char name[] = "postgres_fdw";
-    if (io_kept->number == 0 || io_kept->number != link->n_kept || io_kept->transaction != link->transaction) {
+    static const char *const names[LINK_KEPT_STATEMENTS] = {"postgres_fdw_whole", "postgres_fdw_rest"};
+    const char *name = names[io_kept->slot];
+    uint64_t *latest = &link->n_kept[io_kept->slot];
+    if (io_kept->number == 0 || io_kept->number != *latest || io_kept->transaction != link->transaction) {
         put_close(&link->request, 'S', name);
         put_parse(link, name, sql, NULL, 0);
-        *io_kept = (LinkKept){++link->n_kept, link->transaction};
+        io_kept->number = ++*latest;
+        io_kept->transaction = link->transaction;
     }
     link->parsed_last = name;
 }

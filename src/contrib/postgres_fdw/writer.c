@@ -25,7 +25,8 @@ struct ForeignWriter {
     Str *texts;          /* of a row that comes back */
     StrBuf table, text;
     StrBuf whole_sql, rest_sql; /* for batch_rows, and for fewer */
-    LinkKept kept;              /* whole_sql on the server */
+    uint32_t rest_rows;         /* of rest_sql, if that is an INSERT */
+    LinkKept whole, rest;
 };
 
 /* One request: some rows of a ForeignRows. */
@@ -158,7 +159,8 @@ Status pgfdw_open_writer(Ctx *cx, const ForeignChange *change, ForeignWriter **o
                          .change = change,
                          .rel = change->relation->rel,
                          .facts = pgfdw_transfer_facts(s),
-                         .batch_rows = 1};
+                         .batch_rows = 1,
+                         .whole.slot = LINK_WHOLE_BATCH};
     *out_writer = w;
     arena_init(&w->arena, &s->budget, SCRATCH_BYTES / 8);
     arena_init(&w->scratch, &s->budget, SCRATCH_BYTES);
@@ -266,9 +268,9 @@ static void write_changes(void *arg, Link *link)
     for (uint32_t first = 0; first < p->n; first += w->batch_rows) {
         const uint32_t n_rows = MIN(w->batch_rows, p->n - first);
         if (n_rows < w->batch_rows) {
-            link_put_parse(link, strbuf_str(&w->rest_sql), NULL, 0);
+            link_put_kept_parse(link, strbuf_str(&w->rest_sql), &w->rest);
         } else if (w->batch_rows > 1) {
-            link_put_kept_parse(link, strbuf_str(&w->whole_sql), &w->kept);
+            link_put_kept_parse(link, strbuf_str(&w->whole_sql), &w->whole);
         } else if (first == 0) {
             link_put_parse(link, strbuf_str(&w->whole_sql), NULL, 0);
         }
@@ -306,7 +308,13 @@ static Status fill_portion(ForeignWriter *w, const ForeignRows *rows, uint32_t f
             bytes += values[i].len;
         }
     }
-    return io->n % w->batch_rows != 0 ? put_statement(w, io->n % w->batch_rows, &w->rest_sql) : ST_OK;
+    const uint32_t rest_rows = io->n % w->batch_rows;
+    if (rest_rows == 0 || rest_rows == w->rest_rows) {
+        return ST_OK;
+    }
+    w->rest_rows = rest_rows;
+    w->rest = (LinkKept){.slot = LINK_REST};
+    return put_statement(w, rest_rows, &w->rest_sql);
 }
 
 Status pgfdw_write(ForeignWriter *w, const ForeignRows *rows, uint16_t *out_done, uint32_t *out_n)
@@ -342,6 +350,7 @@ Status pgfdw_fetch(ForeignWriter *w, ForeignAddress address, uint16_t number, Ch
                  .n_attributes = w->n_stored,
                  .done = &done};
     StrBuf *sql = &w->rest_sql;
+    w->rest_rows = 0;
     arena_reset(&w->scratch);
     TRY(texts_of_address(w, address, values));
     strbuf_reset(sql);
