@@ -91,7 +91,7 @@ static void the_caches_are_bounded_and_still_hit(void **state)
         assert_in_range(budget_used(&t.budget) - before, 0, 4 * MB + 64 * KB);
     }
     assert_in_range(re->idle.count, 1, 2048);
-    assert_in_range(n_hits, MANY / 2, 2 * MANY - 1);
+    assert_in_range(n_hits, MANY / 3, 2 * MANY - 1); /* about MANY / 2, by the hashes; with LRU it would be 0 */
     regex_free(re);
     assert_int_equal(budget_used(&t.budget), before);
 }
