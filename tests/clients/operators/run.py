@@ -13,10 +13,9 @@ import re
 import subprocess
 import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "support"))
-from server import Server  # noqa: E402
+from server import Server
 
+HERE = pathlib.Path(__file__).resolve().parent
 SETTINGS = ["logging_collector=on", "log_destination=stderr,csvlog,jsonlog",
             "log_rotation_size=0", "log_rotation_age=0"]
 # For each script, patterns for the findings that differ, each of which must occur.
