@@ -315,7 +315,8 @@ def what_is_refused_is_listed_and_can_be_left_out():
 
 def foreign_tables_move_without_their_rows():
     x = Move("""
-        create extension postgres_fdw; create extension dblink;
+        create extension postgres_fdw; create extension dblink; create extension pg_buffercache;
+        grant execute on all functions in schema public to pg_read_all_data;
         create server s foreign data wrapper postgres_fdw options (host '/nowhere', fetch_size '7');
         create user mapping for public server s options (user 'u', password 'open-sesame');
         create table t (id int not null, v text) partition by range (id); create index on t (v);

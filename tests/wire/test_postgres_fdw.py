@@ -10,7 +10,7 @@ import itertools
 import sys
 
 import tap
-from answers import expect, fails, one, rows, wait_for_session
+from answers import expect, fails, one, rows, wait_for_session, wait_until
 from logins import Server
 
 NUMBERS = itertools.count()
@@ -319,6 +319,19 @@ def connections_are_kept_until_something_changes():
     expect(c, listed)
 
 
+def a_connection_has_a_name_and_can_be_checked():
+    c = tables()
+    c.query("set application_name = 'shop'; set postgres_fdw.application_name = '%a %u@%d %p%%%'; table f")
+    remote = one(c, "select remote_backend_pid from postgres_fdw_get_connections(false) where closed is null")
+    expect(c, f"select application_name from pg_stat_activity where pid = {remote}",
+           f"shop postgres@postgres {one(c, 'select pg_backend_pid()')}%")
+    checked = "select server_name, user_name, valid, used_in_xact, closed from postgres_fdw_get_connections(true)"
+    expect(c, f"table f; {checked}", "self|public|t|t|f")
+    c.query(f"select pg_terminate_backend({remote})")
+    wait_until(lambda: rows(c, checked) == ["self|public|t|f|t"])
+    expect(c, "select count(*) from f", "0")
+
+
 def a_single_byte_database_sends_its_bytes():
     SERVER.sql("create database bytes encoding 'SQL_ASCII' template template0")
     c = SERVER.connect(database="bytes", client_encoding="SQL_ASCII")
@@ -343,4 +356,5 @@ if __name__ == "__main__":
                 a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
                 a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
-                connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes)
+                connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes,
+                a_connection_has_a_name_and_can_be_checked)

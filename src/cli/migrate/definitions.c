@@ -23,9 +23,32 @@ typedef struct Definitions {
     Script source_in_order, target_in_order; /* of creation */
 } Definitions;
 
+/*
+ * Returns the part of an entry's name that identifies it. For the privileges on a function, that excludes the last OUT
+ * parameters, because a function of a built-in extension may have some that it lacks in PostgreSQL.
+ */
+static Str identity_of(const Entry *e)
+{
+    Str name = str_from(e->object);
+    if (!text_begins(e->object, "ACL ") || name.p[name.len - 1] != ')') {
+        return name;
+    }
+    name.len--;
+    for (size_t at = name.len; at-- > 0;) {
+        if (name.p[at] != ',' && name.p[at] != '(') {
+            continue;
+        }
+        if (!text_begins(name.p + at, name.p[at] == ',' ? ", OUT " : "(OUT ")) {
+            break;
+        }
+        name.len = at + (name.p[at] == '(');
+    }
+    return name;
+}
+
 static int by_object(const void *a, const void *b)
 {
-    return strcmp(((const Entry *)a)->object, ((const Entry *)b)->object);
+    return str_cmp(identity_of(a), identity_of(b));
 }
 
 static int by_text(const void *a, const void *b)

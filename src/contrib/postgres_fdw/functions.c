@@ -6,7 +6,7 @@
 #include "types/extensions/extension.h"
 #include "types/srf.h"
 
-enum { GET_CONNECTIONS = 2 }; /* its number in types/extensions/postgres_fdw */
+enum { GET_CONNECTIONS = 2, GET_CONNECTIONS_CHECKED = 5 }; /* their numbers in types/extensions/postgres_fdw */
 
 static Status first_link(Ctx *cx, Link **out_link)
 {
@@ -29,6 +29,50 @@ static Status connection_rows(FnCtx *fx, SrfState *state, const void *const *val
         const uint8_t is_valid = !link->is_outdated;
         if (link->remote != NULL) {
             TRY(srf_add(fx, state, (const void *[]){&name, &is_valid}));
+        }
+    }
+    return ST_OK;
+}
+
+/* An idle server sends nothing, unless it is closing the connection. */
+static Status notice_closing(Link *link)
+{
+    Error *err = &link->session->error;
+    ClientMessage message;
+    const Status st = remote_try_receive(link->remote, err, &message);
+    if (st == ST_WOULD_BLOCK || st == ST_CONNECTION_FAILURE) {
+        err_clear(err);
+        return ST_OK;
+    }
+    return st;
+}
+
+static Status add_checked_row(FnCtx *fx, SrfState *state, Link *link, bool checks)
+{
+    const int32_t pid = remote_is_broken(link->remote) ? 0 : (int32_t)client_pid(link->remote->client);
+    CatObject role = {.name = "public"};
+    if (link->mapping_role != 0) {
+        TRY(catalog_object(fx->cx, &link->session->view, CAT_ROLE, link->mapping_role, &role));
+    }
+    if (checks) {
+        TRY(notice_closing(link));
+    }
+    const StrView name = strview_make(link->server_name, (uint32_t)strlen(link->server_name));
+    const StrView user = strview_make(role.name, (uint32_t)strlen(role.name));
+    const uint8_t is_valid = !link->is_outdated, is_used = link->is_in_transaction;
+    const uint8_t is_closed = remote_is_broken(link->remote);
+    return srf_add(fx, state,
+                   (const void *[]){&name, role.name[0] != '\0' ? &user : NULL, &is_valid, &is_used,
+                                    checks ? &is_closed : NULL, pid != 0 ? &pid : NULL});
+}
+
+static Status checked_connection_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Link *link;
+    TRY(first_link(fx->cx, &link));
+    for (; link != NULL; link = link->next) {
+        if (link->remote != NULL) {
+            TRY(add_checked_row(fx, state, link, *(const uint8_t *)values[0] != 0));
         }
     }
     return ST_OK;
@@ -73,9 +117,13 @@ Status pgfdw_register_functions(Ctx *cx, Engine *e)
 {
     static const KernelDef kernels[] = {SYS("postgres_fdw_disconnect", disconnect),
                                         SYS("postgres_fdw_disconnect_all", disconnect_all)};
-    static const SrfDef list = {.fn = EXTENSION_OID(EXTENSION_postgres_fdw, BLOCK_FUNCTIONS, GET_CONNECTIONS),
-                                .rows = connection_rows,
-                                .flags = FN_READS_SESSION};
-    registry_add_srfs(parts_registry(e), &list, 1);
+    static const SrfDef lists[] = {
+        {.fn = EXTENSION_OID(EXTENSION_postgres_fdw, BLOCK_FUNCTIONS, GET_CONNECTIONS),
+         .rows = connection_rows,
+         .flags = FN_READS_SESSION},
+        {.fn = EXTENSION_OID(EXTENSION_postgres_fdw, BLOCK_FUNCTIONS, GET_CONNECTIONS_CHECKED),
+         .rows = checked_connection_rows,
+         .flags = FN_READS_SESSION}};
+    registry_add_srfs(parts_registry(e), lists, ARRAY_LEN(lists));
     return registry_add_kernels(parts_registry(e), kernels, ARRAY_LEN(kernels), cx->err);
 }

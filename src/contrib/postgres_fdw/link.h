@@ -74,6 +74,11 @@ void links_tidy(Session *s);
 /* EnginePart.session_ends */
 void links_end(Session *s);
 
+/* ---- application_name.c ---- */
+
+/* Sets the keyword from postgres_fdw.application_name, or else from the server's `option`, which may be NULL. */
+STATUS link_name_application(Session *s, const char *option, ConnInfo *io_info);
+
 /* ---- transaction.c ---- */
 
 extern const ForeignTransactions LINK_TRANSACTIONS;

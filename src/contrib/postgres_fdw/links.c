@@ -100,6 +100,7 @@ static Status read_keywords(Session *s, const Login *login, ConnInfo *io_info)
         TRY(remote_refuse_files(s, io_info));
     }
     TRY(take_keywords(s, login->mapping.options, io_info));
+    TRY(link_name_application(s, foreign_option(login->server->options, "application_name"), io_info));
     if (pgfdw_is_on(passthrough != NULL ? passthrough : foreign_option(login->server->options, "use_scram_passthrough"),
                     false) &&
         foreign_option(login->mapping.options, "password") == NULL) {

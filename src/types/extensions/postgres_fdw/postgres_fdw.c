@@ -14,6 +14,12 @@ static const FnRow functions[] = {
              NO_ARGS, WITH_OUTPUTS("oo", "server_name,valid", OID_TEXT, OID_BOOL), .rows = 1000),
     VOLATILE(3, "postgres_fdw_disconnect", "postgres_fdw_disconnect", OID_BOOL, ARGS(OID_TEXT)),
     VOLATILE(4, "postgres_fdw_disconnect_all", "postgres_fdw_disconnect_all", OID_BOOL, NO_ARGS),
+    /* PostgreSQL 18 has this form in place of the one without an argument. */
+    FUNCTION(5, "postgres_fdw_get_connections", 'v', FN_STRICT | FN_RETSET, "postgres_fdw_get_connections_1_2",
+             OID_RECORD, ARGS(OID_BOOL),
+             WITH_OUTPUTS("ioooooo", "check_conn,server_name,user_name,valid,used_in_xact,closed,remote_backend_pid",
+                          OID_BOOL, OID_TEXT, OID_TEXT, OID_BOOL, OID_BOOL, OID_BOOL, OID_INT4),
+             .rows = 1000),
 };
 
 const Extension postgres_fdw_extension = {.name = "postgres_fdw",
