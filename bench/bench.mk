@@ -95,6 +95,10 @@ bench-vector-forms: optimized deps-test $(PEER_18) ## the ways to write a vector
 	@tools/install-deps.sh bench
 	bench/vector_forms.py $(PRODUCTS) --pgvector "$(abspath $(PG18))" $(KEPT_DATA) $(BENCH)
 
+.PHONY: bench-foreign
+bench-foreign: optimized deps-test $(PEER_18) ## postgres_fdw beside PostgreSQL's, 3 minutes: bench/reports/FOREIGN.md
+	bench/foreign.py $(PRODUCTS) --postgresql "$(abspath $(PG18))" $(BENCH)
+
 .PHONY: bench-spatial
 bench-spatial: optimized deps-test ## spatial searches, joins and indexes, beside PostGIS, 30 minutes: bench/reports/SPATIAL.md
 	@tools/install-deps.sh bench
