@@ -6,6 +6,7 @@
  * A record that was read as a whole, from text or a message, has fields that no domain has seen yet. It is judged by its type as by a domain, whose conditions
  * put the fields into theirs.
  */
+#include "bind/input_check.h"
 #include "bind/modify/modify_int.h"
 #include "bind/routine/authors.h"
 #include "catalog/objects/record_domain.h"
@@ -171,6 +172,20 @@ Status bind_domain(void *arg, const Expr *value, const ValueType *to, ExprForm f
     }
     TRY(expr_rep(&b->c.b, value, to, &value));
     return expr_domain(&b->c.b, &d->domain, form, value, d->conditions, d->n, to, location, out);
+}
+
+Status bind_input_check(Ctx *cx, CatView *view, const Registry *registry, const SessionFacts *facts,
+                        const ValueType *type, ColumnId id, const Expr **out_check)
+{
+    const BindCatalog catalog = bind_catalog(view);
+    const BindEnv env = {.catalog = &catalog, .registry = registry, .facts = facts, .user = view->role};
+    Frame frame = {0};
+    Binder b = {.cx = cx, .env = &env, .next_range = 1, .frame = &frame};
+    const Expr *value = NULL;
+    ASSERT(type->domain != 0);
+    b.c = bind_coercer(&b);
+    TRY(expr_column(&b.c.b, id, type, -1, &value));
+    return bind_domain(&b, value, type, EXPR_FORM_CAST_IMPLICIT, -1, out_check);
 }
 
 Status bind_known_domain(Binder *b, Oid domain, const Expr **io)

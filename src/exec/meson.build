@@ -2,6 +2,7 @@ exec_sources = files(
   'aggregate.c',
   'foreign/address.c',
   'foreign/direct.c',
+  'foreign/domains.c',
   'foreign/modify.c',
   'foreign/scan.c',
   'scan/bitmap_scan.c',

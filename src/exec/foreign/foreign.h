@@ -27,6 +27,12 @@ static inline void op_chunk_done(Chunk *chunk)
     }
 }
 
+/*
+ * Prepares the checks of domains for chunks whose first `n` columns have `types`. Evaluating them fails if a value of a
+ * column that `is_read` lists does not belong to its type.
+ */
+STATUS foreign_domains_open(Op *op, const ValueType *types, const bool *is_read, uint32_t n, OpExprs *out_checks);
+
 /* ---- address.c ---- */
 
 /* Makes the Tid of a row of the hierarchy's member `member`. Fails with 54000 beyond 32,768 places. */

@@ -23,6 +23,7 @@ typedef struct ForeignModify {
     ForeignChange change;
     ForeignWriter *remote;
     OpExprs values, checks, returning;
+    OpExprs domains; /* of the returned columns */
     bool *updated;
     bool fires_before, fires_after, reads_old;
     bool may_repeat; /* a join may deliver a row twice, which changes only the first time: */
@@ -70,6 +71,7 @@ static Status open_chunks(Op *op, ForeignModify *m)
     }
     if (m->change.is_returned != NULL) {
         TRY(op_new_chunk(op, stored, own + 1, &m->returned));
+        TRY(foreign_domains_open(op, stored, m->change.is_returned, own, &m->domains));
     }
     return op_new_view(op, op->node->types, op->node->n_columns, &m->out);
 }
@@ -152,7 +154,8 @@ static void choose_methods(Op *op, ForeignModify *m)
 static Status open_wrapper(Op *op, ForeignModify *m)
 {
     Exec *e = op->exec;
-    const Oid role = foreign_role_of_target(e->plan->statement, m->writer.target);
+    Oid role = 0;
+    TRY(foreign_role_of_target(e->cx, e->plan->statement, m->writer.target, e->env->view->role, &role));
     TRY(e->env->describe_foreign(e->cx, op_arena(op), m->plan->relation, role, &m->relation));
     TRY(foreign_may_change(e->cx, &m->relation, m->plan->kind));
     if (m->plan->conflict != NULL && m->plan->conflict->update) {
@@ -205,6 +208,7 @@ static void foreign_modify_end(Op *op)
     op_exprs_end(&m->values);
     op_exprs_end(&m->checks);
     op_exprs_end(&m->returning);
+    op_exprs_end(&m->domains);
     op_chunk_done(m->old);
     op_chunk_done(m->changed);
     op_chunk_done(m->returned);
@@ -403,6 +407,8 @@ static Status write_batch(ForeignModify *m)
         return ST_OK;
     }
     m->n_done = n_changed;
+    m->returned->count = m->row->count;
+    TRY(op_exprs_eval(&m->domains, m->returned, m->done, m->n_done));
     show_table_columns(m, m->returned);
     TRY(show_system_columns(m));
     if (m->fires_after) {

@@ -16,12 +16,25 @@ typedef struct ForeignScan {
     const PhysicalForeign *plan;
     const ForeignWrapper *wrapper;
     ForeignReader *reader; /* NULL until the first row is wanted */
-    OpExprs params;
+    OpExprs params, domains;
     Chunk *fetched; /* the query's outputs */
     Chunk *made;    /* the node's columns; only those without a value in the query are used */
     Chunk *view;
     bool is_started;
 } ForeignScan;
+
+static Status open_domains(Op *op, ForeignScan *s)
+{
+    const LogicalExprs *outputs = &s->plan->query.outputs;
+    bool *is_column = ARENA_ARRAY(op_arena(op), bool, outputs->n + 1);
+    if (is_column == NULL) {
+        return ctx_nomem(op->exec->cx, outputs->n);
+    }
+    for (uint32_t i = 0; i < outputs->n; i++) {
+        is_column[i] = outputs->v[i]->kind == EXPR_COLUMN;
+    }
+    return foreign_domains_open(op, s->plan->output_types, is_column, outputs->n, &s->domains);
+}
 
 static Status foreign_scan_open(Op *op)
 {
@@ -37,6 +50,7 @@ static Status foreign_scan_open(Op *op)
                                s->plan->query.command == FOREIGN_UPDATE ? LOGICAL_UPDATE : LOGICAL_DELETE));
     }
     TRY(op_exprs_open(op, &s->plan->params, 1, &s->params));
+    TRY(open_domains(op, s));
     TRY(op_new_chunk(op, s->plan->output_types, s->plan->query.outputs.n, &s->fetched));
     TRY(op_new_view(op, op->node->types, op->node->n_columns, &s->view));
     for (uint32_t i = 0; i < op->node->n_columns && s->made == NULL; i++) {
@@ -170,6 +184,9 @@ static Status foreign_scan_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     }
     chunk_reset(s->fetched);
     TRY(s->wrapper->next(s->reader, s->fetched));
+    if (s->fetched->count > 0) {
+        TRY(op_exprs_eval(&s->domains, s->fetched, NULL, s->fetched->count));
+    }
     *out_answer = s->fetched->count > 0 ? EXEC_OUTPUT : EXEC_DONE;
     op->out = s->view;
     s->view->count = s->fetched->count;
@@ -208,6 +225,7 @@ static void foreign_scan_end(Op *op)
         s->wrapper->close_reader(s->reader);
     }
     op_exprs_end(&s->params);
+    op_exprs_end(&s->domains);
     op_chunk_done(s->fetched);
     op_chunk_done(s->made);
 }

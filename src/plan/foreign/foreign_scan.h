@@ -49,7 +49,11 @@ static inline bool foreign_changes_directly(const Physical *n)
            n->left->u.foreign->query.command != FOREIGN_SELECT;
 }
 
-/* Returns the role whose user mappings serve for a table that the statement changes, and for its partitions. */
-Oid foreign_role_of_target(const LogicalStatement *s, const CatRelation *target);
+/*
+ * Finds the role whose user mappings serve for a table that the statement changes, and for its partitions. It is
+ * `current`, or the owner of a view. Fails with 0A000 if there are two, because a change does not know which is its own.
+ */
+STATUS foreign_role_of_target(Ctx *cx, const LogicalStatement *s, const CatRelation *target, Oid current,
+                              Oid *out_role);
 
 #endif

@@ -31,14 +31,23 @@ Status foreign_may_change(Ctx *cx, const ForeignRelation *relation, LogicalModif
     return relation->wrapper->may_change(cx, relation, kind);
 }
 
-Oid foreign_role_of_target(const LogicalStatement *s, const CatRelation *target)
+Status foreign_role_of_target(Ctx *cx, const LogicalStatement *s, const CatRelation *target, Oid current, Oid *out_role)
 {
+    Oid found = 0;
     for (uint32_t i = 0; i < s->n_relations; i++) {
-        if (s->relations[i]->oid == target->oid && (s->wanted[i] & (ACL_INSERT | ACL_UPDATE | ACL_DELETE)) != 0) {
-            return s->as[i];
+        const Oid role = s->as[i] != 0 ? s->as[i] : current;
+        if (s->relations[i]->oid != target->oid || (s->wanted[i] & (ACL_INSERT | ACL_UPDATE | ACL_DELETE)) == 0) {
+            continue;
         }
+        if (found != 0 && found != role) {
+            return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                           "a statement cannot change or lock \"%s\" with the user mappings of two roles",
+                           target->name);
+        }
+        found = role;
     }
-    return 0;
+    *out_role = found;
+    return ST_OK;
 }
 
 static Status learn(const Planner *p, const CatRelation *rel, Oid role, ForeignTableFacts *out)
