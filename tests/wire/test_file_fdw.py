@@ -47,6 +47,10 @@ def the_options_are_those_of_copy():
 
 def only_the_wanted_fields_must_be_valid():
     c = SERVER.connect()
+    c.query("create domain positive as int check (value > 0)")
+    define(c, "signed", "a positive, b positive", b"1\t-1\n")
+    expect(c, "select a, pg_relation_is_updatable('signed', false) from signed", "1|0")
+    fails(c, "select b from signed", "23514")
     define(c, "faulty", "a int, b int", b"1\t1\n2\tx\n3\t3\n")
     expect(c, "select sum(a) from faulty", "6")
     fails(c, "table faulty", "22P02")

@@ -45,7 +45,7 @@ def clauses_go_to_the_server():
     c = tables()
     for sql, wanted in [
             ("select s from f where id > 3 and random() < 2", "SELECT s FROM t WHERE (id > 3)"),
-            ("select 1 from f where s = current_setting('port')", "SELECT NULL FROM t WHERE (s = $1::text)"),
+            ("select 1 from f where s = current_setting('port')", "SELECT NULL FROM t WHERE (s = $1)"),
             ("select s from f order by id desc limit 2 offset 1 for update nowait",
              "SELECT s FROM t ORDER BY id DESC NULLS FIRST LIMIT '2'::bigint OFFSET '1'::bigint FOR UPDATE NOWAIT"),
             ("select min(id), max(id) from f", "SELECT min(id), max(id) FROM t"),
@@ -101,6 +101,36 @@ def a_text_column_may_be_an_enum_there():
     c.query("insert into f values (1, 'up'), (2, 'up'); update f set s = 'down' where id = 2")
     expect(c, "select id from f where s = 'down'", "2")
     expect(c, "select id from f join (values ('down'), ('other')) v (s) using (s)", "2")
+    c.query("set plan_cache_mode = force_generic_plan; prepare q (text) as select id from f where $1 = s or s = $1")
+    expect(c, "execute q ('up')", "1")
+    for _ in range(8):  # The literal becomes a parameter.
+        expect(c, "select id from f where 'down' = s", "2")
+
+
+def a_percentile_may_decide_about_groups():
+    c = tables()
+    c.query("insert into t select i, i % 2 from generate_series(1, 5) i")
+    expect(c, "select s, percentile_disc(length(s) / 1.0) within group (order by id) p from f group by s"
+              " having percentile_cont(length(s) / 2.0) within group (order by id) > 1 order by p", "0|4", "1|5")
+
+
+def values_must_satisfy_their_domains():
+    c = SERVER.connect()
+    c.query("create function is_small(n int) returns bool language plpgsql as 'begin return n < 10; end';"
+            " create domain small as int not null check (is_small(value)); create type pair as (a small, b text)")
+    c = tables("id int, n small, list small[], p pair", "id int, n int, list int[], p text")
+    c.query("insert into t values (1, 1, '{1}', '(1,x)'), (2, 10, '{1,10}', '(10,x)'), (3, null, null, null);"
+            " prepare q as select n, list, p from f where id = 1")
+    expect(c, "execute q", "1|{1}|(1,x)")
+    expect(c, "select id from f order by 1", "1", "2", "3")
+    for column in "n", "list", "p":
+        fails(c, f"select {column} from f where id = 2", "23514")
+        fails(c, f"update f set id = 4 where id = 2 returning {column}", "23514")
+        fails(c, f"delete from f where id = 2 and random() < 2 returning {column}", "23514")
+    fails(c, "select n from f where id = 3", "23502")
+    expect(c, "insert into f values (5, 5), (6, 6) returning n, list", "5|", "6|")
+    c.query("alter domain small add check (value > 1) not valid")
+    fails(c, "execute q", "23514")
 
 
 def a_value_that_does_not_fit_names_its_column():
@@ -231,6 +261,10 @@ def partitions_may_be_foreign():
     assert sent(c, "update p set s = 'x' where id = 11") == ["UPDATE t SET s = 'x' WHERE (id = 11)"]
     expect(c, "update p set id = 13 where id = 1 returning tableoid::regclass", "f")
     fails(c, "update p set id = id + 10", "0A000", "cannot route")
+    c.query("begin; set local plan_cache_mode = force_generic_plan;"
+            " prepare move (int) as update p set id = 14 where id = $1 returning tableoid::regclass")
+    expect(c, "execute move (2)", "f")
+    c.query("rollback")
     fails(c, "merge into p using (values (11)) v (id) on p.id = v.id when matched then delete", "0A000")
     c.query("""create role tenant; grant all on schema SCHEMA to tenant; grant all on p to tenant;
                alter table p enable row level security; create policy odd on p using (id % 2 = 1);
@@ -248,6 +282,15 @@ def a_projection_does_not_read_foreign_rows():
     for table in "f", "p":
         fails(c, f"create materialized view v with (incremental) as select * from {table}", "0A000",
               'foreign table "f"')
+
+
+def options_and_settings_may_forbid_changes():
+    c = tables(options=", updatable 'false'")
+    c.query("create view v as table f; create foreign table g (id int) server self")
+    expect(c, "select table_name, is_insertable_into from information_schema.tables where table_schema = current_schema"
+              " order by 1", "f|NO", "g|YES", "t|YES", "v|NO")
+    c.query("set restrict_nonsystem_relation_kind = 'foreign-table'")
+    fails(c, "truncate f", "55000", "restricted")
 
 
 # ---- transactions ----
@@ -357,4 +400,5 @@ if __name__ == "__main__":
                 a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes,
-                a_connection_has_a_name_and_can_be_checked)
+                a_connection_has_a_name_and_can_be_checked, a_percentile_may_decide_about_groups,
+                values_must_satisfy_their_domains, options_and_settings_may_forbid_changes)

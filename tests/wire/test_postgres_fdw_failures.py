@@ -136,6 +136,20 @@ def wrong_answers_are_errors():
             fails(c, f"table {foreign_table(c, options)}", state)
 
 
+def an_import_creates_nothing_but_its_tables():
+    """The column's type opens a comment, and the table's name closes it."""
+    c = SERVER.connect()
+    c.query("set statement_timeout = '60s'")
+    for ending in "inherits (t) server SERVER", "server SERVER; drop table t", "server another":
+        answers = [LOGIN, READY, data_row(b"\0\1\0\0\0\0011")]
+        with fake_server(answers) as options:
+            far = foreign_table(c, options)
+            fields = ["*/ --", "s", f"text) {ending} /*".replace("SERVER", far), "f", "", "", "", ""]
+            body = struct.pack("!h", len(fields)) + b"".join(struct.pack("!i", len(f)) + f.encode() for f in fields)
+            answers.append(data_row(body).removeprefix(BEGUN))
+            fails(c, f"import foreign schema public from server {far} into public", "HV000", "invalid description")
+
+
 def a_timeout_ends_every_wait():
     def times_out(answers, floods=False):
         c = SERVER.connect()
@@ -181,6 +195,8 @@ def a_view_uses_the_mapping_of_its_owner():
            " delete from by_owner where s = 'mine' and random() < 2 returning s", "mine")
     for statement in "table by_user", "insert into by_user values ('')", f"table {far}":
         fails(c, statement, "42704", "user mapping")
+    fails(c, f"with unused as (delete from by_owner where false) insert into {far} values ('borrowed')",
+          "0A000", "two roles")
 
 
 def only_a_superusers_server_may_name_files():
@@ -209,4 +225,5 @@ if __name__ == "__main__":
                 a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there,
                 wrong_answers_are_errors, a_timeout_ends_every_wait,
                 a_plain_role_needs_a_password_that_the_server_asks_for, a_view_uses_the_mapping_of_its_owner,
-                only_a_superusers_server_may_name_files, the_past_and_projections_are_refused)
+                only_a_superusers_server_may_name_files, the_past_and_projections_are_refused,
+                an_import_creates_nothing_but_its_tables)

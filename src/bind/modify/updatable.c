@@ -10,6 +10,7 @@
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/range/transition.h"
+#include "catalog/objects/foreign.h"
 #include "catalog/objects/rule.h"
 #include "catalog/objects/user_trigger.h"
 
@@ -137,6 +138,22 @@ Status bind_view_updatable(Ctx *cx, const BindEnv *env, Str text, const char **o
 
 static Status events_of(Binder *b, const CatRelation *rel, int16_t attribute, bool with_triggers, uint32_t *out);
 
+/* Of the wrappers only postgres_fdw writes. The option of a table overrides that of its server. */
+static Status foreign_events(Binder *b, const CatRelation *rel, uint32_t *out)
+{
+    ForeignTable table;
+    ForeignServer server;
+    TRY(catalog_foreign_table(b->cx, b->c.view, b->cx->arena, rel, &table));
+    TRY(catalog_foreign_server(b->cx, b->c.view, b->cx->arena, table.server, &server));
+    const char *own = foreign_option(table.options, "updatable");
+    const char *option = own != NULL ? own : foreign_option(server.options, "updatable");
+    const bool is_off = option != NULL && (str_eq_ascii_nocase(str_from(option), STR_LIT("false")) ||
+                                           str_eq_ascii_nocase(str_from(option), STR_LIT("off")));
+    const bool writes = server.handler != NULL && strcmp(server.handler, "postgres_fdw_handler") == 0;
+    *out = writes && !is_off ? BIND_EVENTS_ALL : 0;
+    return ST_OK;
+}
+
 /* What a relation allows to be done without triggers of its own, and (attribute not 0) to that column. */
 static Status automatic_events(Binder *b, const CatRelation *rel, int16_t attribute, bool with_triggers, uint32_t *out)
 {
@@ -145,7 +162,10 @@ static Status automatic_events(Binder *b, const CatRelation *rel, int16_t attrib
     const char *reason;
     AstSelectStmt *q;
     bool some = false;
-    *out = rel->kind == 'r' || rel->kind == 'f' ? BIND_EVENTS_ALL : 0;
+    if (cat_is_foreign(rel)) {
+        return foreign_events(b, rel, out);
+    }
+    *out = rel->kind == 'r' ? BIND_EVENTS_ALL : 0;
     if (rel->kind != 'v' || rel->view_text == NULL) {
         return ST_OK;
     }

@@ -12,7 +12,8 @@ typedef struct Deparser {
     const ForeignQuery *query;
     SessionFacts facts;
     NameHooks hooks;
-    Status status; /* of put_parameter */
+    Status status;    /* of put_parameter */
+    bool *is_untyped; /* becomes that of RemoteQuery */
     StrBuf sql;
 } Deparser;
 
@@ -53,8 +54,9 @@ static void put_parameter(void *arg, uint32_t number, StrBuf *out)
 {
     Deparser *d = arg;
     const ValueType type = value_type_of(d->query->params.v[number - 1]->type.oid);
-    strbuf_printf(out, "$%u::", number);
-    if (d->status == ST_OK) {
+    strbuf_printf(out, "$%u", number);
+    if (d->status == ST_OK && !d->is_untyped[number - 1]) {
+        strbuf_puts(out, "::");
         d->status = expr_deparse_type(d->b->cx, &type, &d->hooks, out);
     }
 }
@@ -80,14 +82,38 @@ static Status put_object(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
 
 /* ---- expressions ---- */
 
-static bool compares_text_column(const Expr *e)
+static bool is_text_value(const Expr *e)
 {
-    return e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR && e->nargs == 2 && e->args[0]->kind == EXPR_COLUMN &&
-           e->args[0]->type.oid == OID_TEXT && expr_is_const(e->args[1]) && e->args[1]->type.oid == OID_TEXT;
+    return e->type.oid == OID_TEXT && (expr_is_const(e) || e->kind == EXPR_PARAM);
 }
 
-/* A remote enum is often declared here as text. A comparison works for both if the constant shows no type. */
-static Status untype_constants(Deparser *d, const Expr *e, const Expr **out)
+static bool is_text_column(const Expr *e)
+{
+    return e->type.oid == OID_TEXT && e->kind == EXPR_COLUMN;
+}
+
+static bool compares_text_column(const Expr *e)
+{
+    return e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR && e->nargs == 2 &&
+           ((is_text_column(e->args[0]) && is_text_value(e->args[1])) ||
+            (is_text_value(e->args[0]) && is_text_column(e->args[1])));
+}
+
+static Status untype_value(Deparser *d, const Expr **io_value)
+{
+    const ValueType unknown = value_type_of(OID_UNKNOWN);
+    if ((*io_value)->kind == EXPR_PARAM) {
+        d->is_untyped[(*io_value)->u.number - 1] = true;
+        return ST_OK;
+    }
+    return expr_const(d->b, &unknown, (*io_value)->u.value, -1, io_value);
+}
+
+/*
+ * A remote enum is often declared here as text. A comparison works for both if the value shows no type. That includes
+ * parameters, because the literals of a statement that is repeated become parameters.
+ */
+static Status untype_values(Deparser *d, const Expr *e, const Expr **out)
 {
     const bool is_logical = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_NOT;
     *out = e;
@@ -100,11 +126,10 @@ static Status untype_constants(Deparser *d, const Expr *e, const Expr **out)
         return ctx_nomem(d->b->cx, sizeof *e);
     }
     for (uint32_t i = 0; i < e->nargs && is_logical; i++) {
-        TRY(untype_constants(d, e->args[i], &args[i])); /* pgfdw_can_evaluate has been this deep */
+        TRY(untype_values(d, e->args[i], &args[i])); /* pgfdw_can_evaluate has been this deep */
     }
     if (!is_logical) {
-        const ValueType unknown = value_type_of(OID_UNKNOWN);
-        TRY(expr_const(d->b, &unknown, e->args[1]->u.value, -1, &args[1]));
+        TRY(untype_value(d, &args[is_text_column(args[0]) ? 1 : 0]));
     }
     copy->args = args;
     *out = copy;
@@ -120,7 +145,7 @@ static Status put_expr(Deparser *d, const Expr *e, ExprPlace place)
                              .facts = &d->facts,
                              .escapes_backslashes = true,
                              .place = place};
-    TRY(untype_constants(d, e, &e));
+    TRY(untype_values(d, e, &e));
     TRY(expr_deparse(d->b->cx, e, &names, false, &d->sql));
     return d->status;
 }
@@ -196,7 +221,7 @@ static Status put_assignments(Deparser *d)
         strbuf_puts(&d->sql, i == 0 ? " SET " : ", ");
         pgfdw_put_column(q->relation, q->set[i].attribute, &d->sql);
         strbuf_puts(&d->sql, " = ");
-        if (expr_is_const(value) && value->type.oid == OID_TEXT) { /* see untype_constants */
+        if (expr_is_const(value) && value->type.oid == OID_TEXT) { /* see untype_values */
             const ValueType unknown = value_type_of(OID_UNKNOWN);
             TRY(expr_const(d->b, &unknown, value->u.value, -1, &value));
         }
@@ -217,7 +242,7 @@ static Status put_query(Deparser *d, RemoteQuery *out)
     TRY(pgfdw_put_table(d->b->cx, q->relation, &d->sql));
     TRY(put_assignments(d));
     TRY(put_list(d, " WHERE ", q->conditions, " AND "));
-    *out = (RemoteQuery){.head_bytes = d->sql.len, .has_where = q->conditions.n > 0};
+    *out = (RemoteQuery){.head_bytes = d->sql.len, .has_where = q->conditions.n > 0, .is_untyped = d->is_untyped};
     if (q->command == FOREIGN_SELECT) {
         return put_select_tail(d);
     }
@@ -229,6 +254,10 @@ Status pgfdw_plan(const ExprBuilder *b, const ForeignQuery *query, ForeignPlan *
     const Session *s = b->cx->session;
     Deparser d = {.b = b, .query = query, .facts = pgfdw_transfer_facts(s), .hooks = *s->facts.names};
     RemoteQuery parts;
+    d.is_untyped = ARENA_ARRAY(b->arena, bool, query->params.n + 1);
+    if (d.is_untyped == NULL) {
+        return ctx_nomem(b->cx, query->params.n);
+    }
     d.hooks.reg_out = put_object;
     strbuf_init(&d.sql, b->cx->budget);
     Status st = put_query(&d, &parts);

@@ -36,6 +36,7 @@ bool pgfdw_is_built_in(Oid oid);
 typedef struct RemoteQuery {
     size_t head_bytes;
     bool has_where;
+    const bool *is_untyped; /* by parameter: the server infers its type */
 } RemoteQuery;
 
 STATUS pgfdw_plan(const ExprBuilder *b, const ForeignQuery *query, ForeignPlan *out_plan);

@@ -107,6 +107,7 @@ static Status add_value(Reader *r, const StrBuf *text, Oid type)
 
 static Status add_parameters(Reader *r, const ExprParam *params, StrBuf *text)
 {
+    const RemoteQuery *parts = r->plan->own;
     FnCtx fx = {.cx = &r->session->cx, .arena = &r->scratch, .facts = &r->facts};
     for (uint32_t i = 0; i < r->query->params.n; i++) {
         const ValueType *type = &r->query->params.v[i]->type;
@@ -114,7 +115,7 @@ static Status add_parameters(Reader *r, const ExprParam *params, StrBuf *text)
         if (!params[i].is_null) {
             TRY(type_out(&fx, type, &params[i].value, text));
         }
-        TRY(add_value(r, params[i].is_null ? NULL : text, type->oid));
+        TRY(add_value(r, params[i].is_null ? NULL : text, parts->is_untyped[i] ? 0 : type->oid));
     }
     return ST_OK;
 }

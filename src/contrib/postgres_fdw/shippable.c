@@ -68,6 +68,9 @@ static Status check_function(Check *c, const FnRow *fn)
             c->version = NEWER_FUNCTIONS[i].version;
         }
     }
+    for (unsigned i = 0; i < fn->nargs; i++) { /* The binder may call such a function, but no SQL text can. */
+        c->is_shippable &= fn->args[i] != OID_INTERNAL;
+    }
     c->is_shippable &= fn->volatility == 'i';
     return check_object(c, CAT_pg_proc, fn->oid);
 }

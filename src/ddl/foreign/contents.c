@@ -193,6 +193,7 @@ Status foreign_truncate(Ddl *d, const CatRelation *const *tables, size_t n, cons
         if (!cat_is_foreign(tables[i])) {
             continue;
         }
+        TRY(foreign_tables_check_allowed(d->s));
         TRY(foreign_tables_describe(cx, cx->arena, tables[i], 0, &relations[at]));
         if (relations[at++].wrapper->truncate == NULL) {
             return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot truncate foreign table \"%s\"", tables[i]->name);

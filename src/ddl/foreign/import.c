@@ -18,9 +18,11 @@ static Status check_text(Ddl *d, const AstImportSchemaStmt *q, Str text)
 {
     AstStmtList *list = NULL;
     TRY(parse_sql(NULL, d->cx, text.p, text.len, &list));
-    if (list->count == 1 && list->items[0].stmt->tag == AST_CREATE_FOREIGN_TABLE_STMT &&
-        str_eq(((const AstCreateForeignTableStmt *)list->items[0].stmt)->server, q->server)) {
-        return ST_OK;
+    if (list->count == 1 && list->items[0].stmt->tag == AST_CREATE_FOREIGN_TABLE_STMT) {
+        const AstCreateForeignTableStmt *made = (const AstCreateForeignTableStmt *)list->items[0].stmt;
+        if (str_eq(made->server, q->server) && made->table->inherits.count == 0) {
+            return ST_OK;
+        }
     }
     return ddl_fail(d, -1, ST_FDW_ERROR, "server \"%s\" has sent an invalid description of a table", q->server.p);
 }

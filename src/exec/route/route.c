@@ -50,16 +50,20 @@ static void limit_targets(Routing *r)
     }
 }
 
-static bool is_scanned(const Routing *r, uint32_t member)
+/* A plan that is kept has scans for partitions that the parameters of this execution rule out. */
+static Status is_scanned(const Exec *e, const CatRelation *rel, bool *out_is)
 {
-    for (const MemberUse *use = r->op->exec->plan->member_uses; use != NULL; use = use->next) {
-        for (uint32_t i = 0; i < use->n_planned; i++) {
-            if (use->pruning.hierarchy->members[use->planned[i]].rel->oid == r->h->members[member].rel->oid) {
-                return true;
-            }
+    const ExprBuilder b = {e->cx, e->cx->arena, e->env->registry};
+    *out_is = false;
+    for (const MemberUse *use = e->plan->member_uses; use != NULL; use = use->next) {
+        const uint32_t *members = NULL;
+        uint32_t n = 0;
+        TRY(members_needed(&b, use, e->env->params, &members, &n));
+        for (uint32_t i = 0; i < n; i++) {
+            *out_is |= use->pruning.hierarchy->members[members[i]].rel->oid == rel->oid;
         }
     }
-    return false;
+    return ST_OK;
 }
 
 /* A later query of the foreign table would see the rows that have moved there, and change them again. */
@@ -71,7 +75,11 @@ static Status may_write_foreign(const WriteTarget *t, const CatRelation *rel)
         err_detail(err, "This operation is not supported for foreign tables.");
         return st;
     }
-    if (t->role == TARGET_ADOPTS && is_scanned(t->routing, t->member)) {
+    bool is_read = false;
+    if (t->role == TARGET_ADOPTS) {
+        TRY(is_scanned(t->routing->op->exec, rel, &is_read));
+    }
+    if (is_read) {
         return err_set(err, ST_FEATURE_NOT_SUPPORTED, "cannot route tuples into foreign table to be updated \"%s\"",
                        rel->name);
     }

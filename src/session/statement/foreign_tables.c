@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "session/engine/part.h"
+#include "settings/value.h"
 
 static const ForeignWrapper *wrapper_of(const Engine *e, const char *handler)
 {
@@ -42,4 +43,13 @@ Status foreign_tables_describe(Ctx *cx, Arena *arena, const CatRelation *rel, Oi
     }
     *out_relation = relation;
     return ST_OK;
+}
+
+Status foreign_tables_check_allowed(Session *s)
+{
+    const Str kinds = setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind);
+    return setting_list_has(kinds, STR_LIT("foreign-table"))
+               ? err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                         "access to non-system foreign table is restricted")
+               : ST_OK;
 }

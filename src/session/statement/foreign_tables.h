@@ -11,6 +11,9 @@
 /* The ForeignDescribe of cx->session. It refuses where the table would have to be read as of a past moment. */
 STATUS foreign_tables_describe(Ctx *cx, Arena *arena, const CatRelation *rel, Oid role, ForeignRelation *out_relation);
 
+/* Fails with 55000 if the setting restrict_nonsystem_relation_kind lists foreign tables. */
+STATUS foreign_tables_check_allowed(Session *s);
+
 /* The transactions that a wrapper has on other servers. Its state for a session begins with this. */
 typedef struct ForeignTransactions {
     /* Commits them. It is the last step before the local commit that may fail for a reason known beforehand. */

@@ -933,9 +933,8 @@ static Status check_populated(Session *s, const CatRelation *rel)
  */
 static Status check_restricted(Session *s, const CatRelation *rel)
 {
-    if (rel->kind == 'f' &&
-        setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("foreign-table"))) {
-        return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "access to non-system foreign table is restricted");
+    if (cat_is_foreign(rel)) {
+        return foreign_tables_check_allowed(s);
     }
     if (rel->kind != 'v' || rel->oid < OID_FIRST_NORMAL ||
         !setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("view"))) {
