@@ -155,11 +155,7 @@ static bool is_initialised(void)
 {
     char path[4096];
     snprintf(path, sizeof path, "%s/rustdb.secret", data);
-    FILE *f = fopen(path, "re");
-    if (f != NULL) {
-        fclose(f);
-    }
-    return f != NULL;
+    return access(path, R_OK) == 0;
 }
 
 static bool read_password(char out[PASSWORD_FILE_BYTES])
