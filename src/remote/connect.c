@@ -64,6 +64,10 @@ static void forget_default_credentials(ConnInfo *io_info, const bool *was_given)
 static Status default_to_this_server(Session *s, ConnInfo *io_info)
 {
     char port[sizeof "65535"], directory[SOCKET_PATH_BYTES];
+    if (!engine_serves(s->engine)) { /* The default port would be that of some other server. */
+        return err_set(&s->error, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION,
+                       "a host or a port is required, because an embedded database accepts no connections");
+    }
     const Str directories = setting_str(s->settings, SETTING_unix_socket_directories);
     const char *comma = memchr(directories.p, ',', directories.len);
     const Str first = str_trim((Str){directories.p, comma != NULL ? (size_t)(comma - directories.p) : directories.len});

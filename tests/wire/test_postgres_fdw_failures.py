@@ -9,7 +9,9 @@ import contextlib
 import itertools
 import socket
 import struct
+import subprocess
 import sys
+import tempfile
 import threading
 
 import tap
@@ -80,6 +82,14 @@ def a_server_that_is_not_there():
     fails(c, f"table {far}", "08001", far)
     c.query(f"explain table {far}; do $$ begin perform from {far}; exception when connection_exception then end $$")
     fails(c, f"table {foreign_table(c, '', 'nothing')}", "42P01")
+
+
+def an_embedded_database_has_no_default_server():
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run([sys.argv[1], "shell", "--data", f"{folder}/data", "-c", "create extension dblink",
+                               "-c", "select dblink_connect('dbname=postgres')"],
+                              capture_output=True, text=True, check=False)
+    assert "a host or a port is required" in done.stderr, done
 
 
 # ---- wrong ----
@@ -223,6 +233,7 @@ if __name__ == "__main__":
                    " grant all on t to clerk; create view slow as select pg_sleep(600)::text as s")
         tap.run(a_cancel_ends_the_remote_statement, an_idle_connection_is_replaced,
                 a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there,
+                an_embedded_database_has_no_default_server,
                 wrong_answers_are_errors, a_timeout_ends_every_wait,
                 a_plain_role_needs_a_password_that_the_server_asks_for, a_view_uses_the_mapping_of_its_owner,
                 only_a_superusers_server_may_name_files, the_past_and_projections_are_refused,

@@ -844,6 +844,11 @@ Status engine_state(Engine *e, Error *err)
     return store_state(txn_store(e->txns), err);
 }
 
+bool engine_serves(const Engine *e)
+{
+    return e->serves;
+}
+
 bool engine_is_branch(const Engine *e)
 {
     return e->serves && vfs_is_overlay(e->vfs);

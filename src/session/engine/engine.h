@@ -76,6 +76,8 @@ STATUS engine_admin_name(Ctx *cx, Engine *e, const char **out_name);
  * vfs_root of a branch names the base, so nothing may be written by that path. cli/serve_branch.c has its settings.
  */
 bool engine_is_branch(const Engine *e);
+/* Returns whether a server has opened the engine, and not the library or the shell. */
+bool engine_serves(const Engine *e);
 
 /* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */
 int64_t engine_setting(Engine *e, const char *name);
