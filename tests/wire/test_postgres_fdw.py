@@ -178,6 +178,13 @@ def analyze_takes_a_sample():
     assert "rows=20000 " in one(c, "explain select * from g")
 
 
+def analyze_of_version_18_includes_foreign_children():
+    c = tables()
+    c.query("create table parent (id int); alter table f inherit parent; insert into t values (1), (2)")
+    c.query("set postgres_version = 18; analyze parent")
+    expect(c, "select reltuples from pg_class where oid = 'f'::regclass", "2")
+
+
 # ---- writes ----
 
 def inserts_go_in_batches():

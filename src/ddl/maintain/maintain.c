@@ -351,7 +351,7 @@ static Status maintain_children(const Maintenance *m, const CatRelation *rel, co
     TRY(ddl_subtree(d, rel, LOCK_ACCESS_SHARE, &tables));
     for (uint32_t i = 1; i < tables.n; i++) {
         const CatRelation *child = tables.v[i];
-        bool skips = !may_maintain(d, child, m->vacuum ? "vacuum" : "analyze");
+        bool skips = !may_maintain(d, child, m->vacuum);
         if (!skips) {
             TRY(try_lock(m, child->oid, child->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips));
         }
