@@ -19,11 +19,12 @@ from harness.systems import PostgreSQL18, RustDB, System, thread_seconds
 ROWS, TURNS = 500_000, 5
 
 METHOD = """\
-Written by `make bench-foreign` on {date}, on two processors with a load average of {load:.0f}.
+Written by `make bench-foreign{how}` on {date}, on two processors with a load average of {load:.0f}.
 A time is the CPU time of the local and the remote server together, for one statement, as the median of {turns} turns.
 Both wrappers have their default options, and the foreign table is analyzed. It has {rows:,} rows, a primary key and an
 index on `customer`. The ratios are to PostgreSQL 18 reading PostgreSQL 18, and the target is at most 1.
-[foreign.py](../foreign.py) has the statements.
+[foreign.py](../foreign.py) has the statements. For an aggregate, or a scan without an index, both wrappers send the
+same query and the remote server does nearly all the work, so the ratio for reading PostgreSQL varies around 1.
 """
 
 REMOTE = f"""
@@ -119,7 +120,8 @@ def main() -> None:
     options = parser.parse_args()
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
     lines = ["# postgres_fdw beside PostgreSQL's", "",
-             METHOD.format(date=time.strftime("%F"), load=os.getloadavg()[0], turns=TURNS, rows=ROWS),
+             METHOD.format(how="" if options.build.name == "optimized" else " OPTIMIZE=no", date=time.strftime("%F"),
+                           load=os.getloadavg()[0], turns=TURNS, rows=ROWS),
              "| work | PostgreSQL | RustDB reading PostgreSQL | RustDB reading RustDB |",
              "| --- | ---: | ---: | ---: |"]
     with (RustDB(options.build / "rustdb") as ours, RustDB(options.build / "rustdb") as our_remote,
