@@ -399,7 +399,8 @@ if __name__ == "__main__":
         SERVER.sql("create extension postgres_fdw; create extension hstore;"
                    " create server self foreign data wrapper postgres_fdw;"
                    " create user mapping for public server self options (password_required 'false')")
-        tap.run(clauses_go_to_the_server, only_listed_extensions_are_sent, a_join_sends_its_keys,
+        tap.run(analyze_of_version_18_includes_foreign_children,
+                clauses_go_to_the_server, only_listed_extensions_are_sent, a_join_sends_its_keys,
                 names_and_values_stay_text, a_text_column_may_be_an_enum_there,
                 a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file, cursors_share_a_connection,
                 analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored, triggers_see_the_rows,
