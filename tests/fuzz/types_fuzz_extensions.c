@@ -25,7 +25,9 @@ static Status read_argument(FnCtx *fx, const ValueType *t, Str bytes, Vector *ou
     Status st = (t->oid == OID_BYTEA ? type_recv : type_in)(fx, t, bytes, fx->arena, &value);
     if (st == ST_OK && t->oid == OID_TEXT) { /* Only an index reads patterns in this way. */
         st = trigram_set_of_like(fx, bytes, &trigrams);
-        st = st == ST_OK ? trigram_set_of_regex(fx, bytes, &trigrams) : st;
+        for (bool is_last = false; st == ST_OK && !is_last;) {
+            st = trigram_set_of_regex(fx, trigram_regex_alternative(&bytes, &is_last), &trigrams);
+        }
     }
     return st != ST_OK ? st : vec_set_constant(out, &value) ? ST_OK : ST_OUT_OF_MEMORY;
 }
