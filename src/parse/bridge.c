@@ -333,6 +333,49 @@ static Status run_with_names(ParserCall *call, BridgeMode mode, Error *err, List
     return st;
 }
 
+/* Overwrites the comments between the parts of a continued string constant with spaces. */
+static void blank_comments_between_parts(char *token, size_t len)
+{
+    const bool has_escapes = (token[0] | 0x20) == 'e';
+    bool in_quotes = false, in_comment = false;
+    for (size_t i = 0; i < len; i++) {
+        if (in_quotes && has_escapes && token[i] == '\\') {
+            i++;
+        } else if (!in_quotes && (in_comment || token[i] == '-')) {
+            in_comment = token[i] != '\n' && token[i] != '\r';
+            if (in_comment) {
+                token[i] = ' ';
+            }
+        } else if (token[i] == '\'') {
+            in_quotes = !in_quotes;
+        }
+    }
+}
+
+/*
+ * The library's scanner ends a string constant at a comment, where PostgreSQL's continues it on the next line. If
+ * *io_text has a continued constant and a comment, it becomes a copy of the same length that both read alike.
+ */
+static Status join_continued_strings(Ctx *cx, Str *io_text)
+{
+    char *copy = NULL;
+    if (strstr(io_text->p, "--") == NULL) {
+        return ST_OK;
+    }
+    Scanner s = scan_begin(io_text->p, io_text->len);
+    for (ScanToken t = scan_next(&s); t.kind != SCAN_END; t = scan_next(&s)) {
+        if (!t.continued) {
+            continue;
+        }
+        if (copy == NULL && (copy = arena_strndup(cx->arena, s.text, s.len)) == NULL) {
+            return ctx_nomem(cx, s.len);
+        }
+        blank_comments_between_parts(copy + t.begin, t.len);
+        io_text->p = copy;
+    }
+    return ST_OK;
+}
+
 STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
                     const ShortText *shortened, AstStmtList **out_stmts, size_t *out_parser_bytes)
 {
@@ -343,7 +386,11 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
     if (st != ST_OK) {
         return st;
     }
-    const Str read = shortened != NULL ? strbuf_str(&shortened->text) : (Str){text, len};
+    Str read = shortened != NULL ? strbuf_str(&shortened->text) : (Str){text, len};
+    st = join_continued_strings(cx, &read);
+    if (st != ST_OK) {
+        return st;
+    }
     ParserCall call = {.env = env, .text = read.p, .len = read.len, .shortened = shortened, .context = new_context()};
     if (call.context == NULL) {
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
