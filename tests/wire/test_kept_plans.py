@@ -400,6 +400,19 @@ def a_plan_for_few_rows_copes_with_many():
         assert tuple(map(int, rows(f"execute grows({n})")[0])) == expected
 
 
+def a_plan_follows_a_table_that_grows_within_one_statement():
+    c.query("""create table entry (stream int, n int, body text, primary key (stream, n));
+        insert into entry values (0, 1, ''); analyze entry;
+        create function append(s int) returns void language plpgsql as $$
+        declare last int;
+        begin
+          select max(n) into last from entry where stream = s;
+          insert into entry values (s, coalesce(last, 0) + 1, repeat('x', 500));
+        end $$""")
+    read, calls = rows_read(lambda: number("select count(append(i % 10)) from generate_series(1, 4000) i"))
+    assert calls == 4000 and read < 80_000, read  # A sequential scan for each call makes it 800,000.
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query("alter database postgres set pg_stat_statements.track_planning = on")
@@ -417,4 +430,5 @@ with server.Server(sys.argv[1]) as node:
             plans_stay_with_their_role_path_and_settings, a_function_that_is_not_really_immutable_runs_for_each_text,
             short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
             a_generic_plan_over_many_partitions_waits_until_it_pays,
-            a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many)
+            a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many,
+            a_plan_follows_a_table_that_grows_within_one_statement)

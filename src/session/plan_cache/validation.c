@@ -37,16 +37,19 @@ uint64_t plan_table_pages(const LogicalStatement *l)
 
 /*
  * Returns whether the plan's tables have grown fourfold, so that a plan for a few rows may now be very slow. A plan
- * with many tables is measured less often.
+ * with many tables is measured less often, and so is one that has run in this transaction before (`is_repeated`).
  */
-static bool has_outgrown(Plan *p)
+static inline bool has_outgrown(Plan *p, bool is_repeated)
 {
-    enum { FACTOR = 4, FREE_PAGES = 64, TABLES_PER_RUN = 16 };
-    if (p->runs_unmeasured++ < p->logical->n_relations / TABLES_PER_RUN) {
+    enum { FACTOR = 4, FREE_PAGES = 8, TABLES_PER_RUN = 16, REPEATS_UNMEASURED = 32 };
+    if (p->runs_unmeasured++ < p->logical->n_relations / TABLES_PER_RUN + (is_repeated ? REPEATS_UNMEASURED : 0)) {
         return false;
     }
+    if (plan_table_pages(p->logical) > FACTOR * p->pages + FREE_PAGES) {
+        return true; /* The count stays, so that whoever else holds the plan gets this answer too. */
+    }
     p->runs_unmeasured = 0;
-    return plan_table_pages(p->logical) > FACTOR * p->pages + FREE_PAGES;
+    return false;
 }
 
 static inline bool catalog_is_unchanged(const Session *s, Plan *p)
@@ -76,7 +79,7 @@ static inline __attribute__((always_inline)) Status lock_and_check(Session *s, P
     }
     const bool was_locked = p->locked_serial == s->own->block.serial;
     if (was_locked && p->logical->hierarchies == NULL) { /* only child tables can appear under the locks */
-        *out_is_valid = true;
+        *out_is_valid = !has_outgrown(p, true);
         return ST_OK;
     }
     bool are_unchanged = false;
@@ -85,7 +88,7 @@ static inline __attribute__((always_inline)) Status lock_and_check(Session *s, P
     catalog_record_reads(&s->view, reads);
     TRY(st);
     if (are_unchanged && catalog_is_unchanged(s, p)) { /* a lock may have waited for ALTER DOMAIN */
-        *out_is_valid = was_locked || !has_outgrown(p);
+        *out_is_valid = !has_outgrown(p, was_locked);
         p->locked_serial = s->own->block.serial;
     }
     return ST_OK;

@@ -177,7 +177,7 @@ struct Plan {
     uint64_t checked_generation;
     bool knows_descendants;
     bool lacks_uncut;         /* plan_uncut has found that there can be none */
-    uint32_t runs_unmeasured; /* transactions since `pages` was compared with the present */
+    uint32_t runs_unmeasured; /* runs since `pages` was compared with the present */
     Exec *executor;           /* of the last execution, cached for the next one; NULL = none */
     size_t executor_bytes;
     TAILQ_ENTRY(Plan) in_executors; /* while it has one */
