@@ -6,11 +6,14 @@
  */
 #include "ddl/catalog_write.h"
 
+#include "catalog/objects/tablespace.h"
 #include "catalog/objects/values.h"
 #include "catalog/partition/key_parts.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/object_class.h"
 #include "ddl/shard/steps.h"
 #include "parse/parse.h"
+#include "sysinfo/identify.h"
 #include "types/enum.h"
 
 /* One of the rows is NULL for an INSERT or a DELETE. */
@@ -153,6 +156,60 @@ static Status set_sequence_owner(Ddl *d, const HeapValue *old, const HeapValue *
                               : ddl_text(d, "ALTER SEQUENCE %s OWNED BY %s.%s", name, owner, column));
 }
 
+/* ---- pg_description ---- */
+
+/* Keeps others from dropping the object, or from commenting on it. A constraint is kept by its table or domain. */
+static Status lock_commented(Ddl *d, CatAddress object)
+{
+    const ObjectClass *c = object_class_of_id(object.class_id);
+    const HeapValue key = cat_oid(object.oid);
+    const CatRelation *rel = NULL;
+    CatRow row;
+    switch (object.class_id) {
+    case CLASS_RELATION: return ddl_open_oid(d, object.oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel);
+    case CLASS_TYPE: return ddl_lock_object(d, CAT_TYPE, object.oid, LOCK_SHARE_UPDATE_EXCLUSIVE);
+    case CLASS_NAMESPACE: return ddl_lock_object(d, CAT_SCHEMA, object.oid, LOCK_SHARE_UPDATE_EXCLUSIVE);
+    case CLASS_CONSTRAINT:
+        TRY(cat_find_one(d->cx, d->v, pg_constraint_oid_index, &key, 1, &row));
+        if (row.values == NULL) {
+            return ST_OK;
+        }
+        const Oid table = cat_get_oid(&row.values[pg_constraint_conrelid]);
+        const Oid domain = cat_get_oid(&row.values[pg_constraint_contypid]);
+        return table != 0 ? ddl_open_oid(d, table, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel)
+                          : ddl_lock_object(d, CAT_TYPE, domain, LOCK_SHARE_UPDATE_EXCLUSIVE);
+    default:
+        return c != NULL && object.class_id != CLASS_TABLESPACE
+                   ? object_lock(d, c, object.oid, LOCK_SHARE_UPDATE_EXCLUSIVE)
+                   : refuse(d, CAT_pg_description);
+    }
+}
+
+static Status set_comment(Ddl *d, const HeapValue *old, const HeapValue *now)
+{
+    const HeapValue *row = old != NULL ? old : now;
+    const CatAddress object = {cat_get_oid(&row[pg_description_classoid]), cat_get_oid(&row[pg_description_objoid]),
+                               (int32_t)row[pg_description_objsubid].u32};
+    ObjectIdentity is = {0};
+    Str before;
+    if (object.oid < OID_FIRST_NORMAL || object.sub < 0 || object.sub > INT16_MAX ||
+        (object.sub != 0 && object.class_id != CLASS_RELATION)) {
+        return refuse(d, CAT_pg_description);
+    }
+    const Status st = lock_commented(d, object);
+    TRY(st == ST_OK ? sysinfo_identify(d->cx, d->v, object, &is) : st == ST_UNDEFINED_TABLE ? ST_OK : st);
+    if (is.identity == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "object %u of class %u with sub-object %d does not exist",
+                        object.oid, object.class_id, object.sub);
+    }
+    TRY(ddl_comment_of(d, object, &before));
+    if (old == NULL && before.len > 0) {
+        return ddl_fail(d, -1, ST_UNIQUE_VIOLATION,
+                        "duplicate key value violates unique constraint \"pg_description_o_c_o_index\"");
+    }
+    return ddl_set_comment(d, object, now != NULL ? cat_get_str(&now[pg_description_description]) : (Str){0});
+}
+
 /* ---- pg_enum ---- */
 
 static Status rename_label(Ddl *d, const HeapValue *old, const HeapValue *now)
@@ -279,6 +336,9 @@ static const struct {
      set_database},
     {CAT_pg_depend, AST_DELETE_STMT, 0, set_sequence_owner},
     {CAT_pg_depend, AST_INSERT_STMT, 0, set_sequence_owner},
+    {CAT_pg_description, AST_DELETE_STMT, 0, set_comment},
+    {CAT_pg_description, AST_INSERT_STMT, 0, set_comment},
+    {CAT_pg_description, AST_UPDATE_STMT, COLUMN(pg_description_description), set_comment},
     {CAT_pg_enum, AST_DELETE_STMT, 0, remove_label},
     {CAT_pg_enum, AST_UPDATE_STMT, COLUMN(pg_enum_enumlabel), rename_label},
 };

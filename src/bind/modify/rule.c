@@ -123,8 +123,8 @@ Status modify_refuse_view_rules(Modify *m, const CatRelation *view, LogicalModif
 /* Rows of catalogs change through the catalog module alone: its cache must know. ddl/catalog_write.c does that for these. */
 static bool is_writable_catalog(const CatRelation *rel)
 {
-    static const CatTableNo tables[] = {CAT_pg_attribute, CAT_pg_constraint, CAT_pg_database, CAT_pg_depend,
-                                        CAT_pg_enum};
+    static const CatTableNo tables[] = {CAT_pg_attribute, CAT_pg_constraint,  CAT_pg_database,
+                                        CAT_pg_depend,    CAT_pg_description, CAT_pg_enum};
     bool is = false;
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         is |= cat_table_defs[tables[i]].oid == rel->oid;
