@@ -173,6 +173,34 @@ static Status dropped_objects(FnCtx *fx, SrfState *state, const void *const *val
     return ST_OK;
 }
 
+static Status need_rewrite(SysRow *r, const char *function)
+{
+    const DdlEvent *e = r->session->ddl_event;
+    return e != NULL && e->rewrite.table != 0
+               ? ST_OK
+               : err_set(r->cx->err, ST_EVENT_TRIGGER_PROTOCOL_VIOLATED,
+                         "%s() can only be called in a table_rewrite event trigger function", function);
+}
+
+SYS_FN(rewrite_oid)
+{
+    TRY(need_rewrite(r, "pg_event_trigger_table_rewrite_oid"));
+    r->value.i32 = (int32_t)r->session->ddl_event->rewrite.table;
+    return ST_OK;
+}
+
+SYS_FN(rewrite_reason)
+{
+    TRY(need_rewrite(r, "pg_event_trigger_table_rewrite_reason"));
+    r->value.i32 = r->session->ddl_event->rewrite.reason;
+    return ST_OK;
+}
+
+static const KernelDef kernels[] = {
+    SYS("pg_event_trigger_table_rewrite_oid", rewrite_oid, FN_READS_SESSION | FN_ANY_ROLE, .since_format = 7),
+    SYS("pg_event_trigger_table_rewrite_reason", rewrite_reason, FN_READS_SESSION | FN_ANY_ROLE, .since_format = 7),
+};
+
 static const SrfDef srfs[] = {
     {.fn = 3839, .rows = identify_object, .flags = FN_READS_CATALOG}, /* pg_identify_object */
     {.fn = 3382,
@@ -184,4 +212,5 @@ static const SrfDef srfs[] = {
      .rows = dropped_objects,
      .flags = FN_READS_SESSION | FN_ANY_ROLE}, /* pg_event_trigger_dropped_objects */
 };
-const SysList sys_ddl_event_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};
+const SysList sys_ddl_event_list = {
+    .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -33,9 +33,15 @@ typedef struct DdlObject {
     bool normal;     /* dropped: because of CASCADE */
 } DdlObject;
 
+typedef struct TableRewrite {
+    Oid table; /* 0 unless the event is table_rewrite */
+    int32_t reason;
+} TableRewrite;
+
 /* What the running event trigger may ask (SysSession.ddl_event). */
 typedef struct DdlEvent {
     bool is_drop; /* the event is sql_drop */
+    TableRewrite rewrite;
     const DdlObject *commands, *dropped;
     size_t n_commands, n_dropped;
 } DdlEvent;

@@ -234,6 +234,9 @@ STATUS ddl_before_subcommand(Ddl *d, const DdlTables *tables, const CatRelation 
  */
 STATUS ddl_after_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *before, const AstAlterTableCmd *cmd);
 
+/* Fires table_rewrite if ddl_alter_types with these arguments calls for it. It changes nothing itself. */
+STATUS ddl_announce_retyping(Ddl *d, const CatRelation *found, const AstList *commands);
+
 /* Checks the ALTER COLUMN TYPE subcommands, and applies them to all `tables`, descendants first. */
 STATUS ddl_alter_types_of_all(Ddl *d, const DdlTables *tables, const AstList *commands);
 

@@ -408,6 +408,10 @@ STATUS ddl_alter_types_of_all(Ddl *d, const DdlTables *tables, const AstList *co
             TRY(check_retype(d, tables, k, cmd->name));
         }
     }
+    /* Triggers may read the tables, so they fire while parents and children still have the same types. */
+    for (uint32_t i = 0; any && i < tables->n; i++) {
+        TRY(ddl_announce_retyping(d, tables->v[i], commands));
+    }
     for (uint32_t i = tables->n; any && i-- > 0;) {
         TRY(ddl_alter_types(d, tables->v[i], commands));
     }

@@ -217,6 +217,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
     if (((value.expr != NULL && !is_cast_null(value.expr)) || computed || demands) && !filled && has_rows) {
+        TRY(event_triggers_before_rewrite(d->s, rel, REWRITE_DEFAULT));
         TRY(ddl_agree_on_fill(d, rel, &rel->columns[attnum - 1]));
         TRY(c.serial || c.identity != NULL ? ddl_lend_numbers(d, rel, attnum) : ST_OK);
         TRY(fill_by_update(d, rel, c.as_new.name));

@@ -6,6 +6,7 @@
 #include "ddl/publication/publication.h"
 #include "ddl/shard/place.h"
 #include "ddl/routine/named.h"
+#include "session/trigger/event_trigger.h"
 
 /* ---- SET SCHEMA ---- */
 
@@ -147,6 +148,7 @@ STATUS ddl_set_persistence(Ddl *d, const CatRelation *rel, char persistence)
     for (uint16_t i = 0; i < rel->n_references && persistence == 'u'; i++) {
         TRY(check_linked(d, rel, rel->references[i].table, rel->references[i].constraint, persistence));
     }
+    TRY(event_triggers_before_rewrite(d->s, rel, REWRITE_PERSISTENCE));
     TRY(set_persistence(d, rel->oid, &persistence));
     for (uint16_t i = 0; i < rel->n_indexes; i++) {
         TRY(set_persistence(d, rel->indexes[i].oid, &persistence));

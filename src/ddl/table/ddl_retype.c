@@ -23,9 +23,11 @@
 #include "expr/refute.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
+#include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/engine/table_counts.h"
 #include "session/in_use.h"
+#include "session/trigger/event_trigger.h"
 
 typedef struct Change {
     const AstColumnDef *def;
@@ -675,25 +677,46 @@ static Status change_catalog(Retype *r)
     return ST_OK;
 }
 
-STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands)
+static Status read_changes(Ddl *d, const CatRelation *found, const AstList *commands, Retype *r)
 {
-    Retype r = {.d = d, .changes = ARENA_ARRAY(d->cx->arena, Change, commands->count + 1u)};
-    if (r.changes == NULL) {
-        return ctx_nomem(d->cx, commands->count * sizeof *r.changes);
+    *r = (Retype){.d = d, .changes = ARENA_ARRAY(d->cx->arena, Change, commands->count + 1u)};
+    if (r->changes == NULL) {
+        return ctx_nomem(d->cx, commands->count * sizeof *r->changes);
     }
-    r.source = *found;
-    r.source.n_indexes = 0; /* some may be gone */
-    TRY(ddl_again(d, found->oid, &r.old));
+    r->source = *found;
+    r->source.n_indexes = 0; /* some may be gone */
+    TRY(ddl_again(d, found->oid, &r->old));
     for (uint32_t i = 0; i < commands->count; i++) {
         const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
         if (cmd->kind == AST_ALTER_ALTER_COLUMN_TYPE) {
-            TRY(read_change(&r, cmd));
+            TRY(read_change(r, cmd));
         }
     }
+    return check_twice(r);
+}
+
+STATUS ddl_announce_retyping(Ddl *d, const CatRelation *found, const AstList *commands)
+{
+    Retype r;
+    if (!event_triggers_watch_rewrites(d->s)) {
+        return ST_OK;
+    }
+    TRY(read_changes(d, found, commands, &r));
+    bool fires = r.rewrites;
+    for (const Change *c = r.changes; c < r.changes + r.n; c++) {
+        /* Integers widen in place. PostgreSQL rewrites them, and triggers rely on that to notice the change. */
+        fires |= c->how == RELABEL_WIDER && c->now.value_type.oid != OID_NUMERIC;
+    }
+    return fires ? event_triggers_before_rewrite(d->s, r.old, REWRITE_COLUMN) : ST_OK;
+}
+
+STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands)
+{
+    Retype r;
+    TRY(read_changes(d, found, commands, &r));
     if (r.n == 0) {
         return ST_OK;
     }
-    TRY(check_twice(&r));
     TRY(drop_computed_indexes(&r));
     TRY(change_catalog(&r));
     for (uint16_t i = 0; i < found->n_indexes; i++) {
@@ -730,6 +753,7 @@ STATUS ddl_set_expression(Ddl *d, Oid table, Str column, AstNode *expr)
                         "column \"%s\" of relation \"%s\" is not a generated column", column.p, r.old->name);
     }
     TRY(ddl_generated_value(d, r.old, c.was, expr, &d->expressions, &c.value));
+    TRY(event_triggers_before_rewrite(d->s, r.old, REWRITE_DEFAULT));
     r.source = *r.old;
     r.source.n_indexes = 0;
     TRY(capture_alter(d->s, r.old, 0));

@@ -7,6 +7,7 @@
 
 #include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "ddl/trigger/table_part.h"
 
 /* ---- the class ---- */
@@ -87,8 +88,8 @@ static Status check_event(Ddl *d, Str event, bool has_filters)
         return has_filters ? ddl_unsupported(d, -1, "tag filtering for login event triggers")
                            : ddl_require_newest_format(d, "the event", EVENT_LOGIN);
     }
-    if (str_eq(event, STR_LIT("table_rewrite"))) {
-        return ddl_unsupported(d, -1, "the event table_rewrite");
+    if (str_eq(event, STR_LIT(EVENT_TABLE_REWRITE))) {
+        return feature_require(d->v->catalog, FEATURE_REWRITE_TRIGGERS, EVENT_TABLE_REWRITE, d->cx->err);
     }
     return str_eq(event, STR_LIT(EVENT_COMMAND_START)) || str_eq(event, STR_LIT(EVENT_COMMAND_END)) ||
                    str_eq(event, STR_LIT(EVENT_SQL_DROP))
@@ -96,7 +97,7 @@ static Status check_event(Ddl *d, Str event, bool has_filters)
                : ddl_fail(d, -1, ST_SYNTAX_ERROR, "unrecognized event name \"%s\"", event.p);
 }
 
-static Status read_tag(Ddl *d, Str written, StrView *out)
+static Status read_tag(Ddl *d, Str event, Str written, StrView *out)
 {
     char *tag = ddl_text(d, "%s", written.p);
     if (tag == NULL) {
@@ -106,7 +107,8 @@ static Status read_tag(Ddl *d, Str written, StrView *out)
         *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
     }
     *out = strview_make(tag, (uint32_t)written.len);
-    switch (event_tag_kind(tag)) {
+    const bool is_silent = str_eq(event, STR_LIT(EVENT_TABLE_REWRITE)) && !event_tag_rewrites(tag);
+    switch (is_silent ? EVENT_TAG_SILENT : event_tag_kind(tag)) {
     case EVENT_TAG_FIRES: return ST_OK;
     case EVENT_TAG_SILENT:
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "event triggers are not supported for %s", written.p);
@@ -116,19 +118,19 @@ static Status read_tag(Ddl *d, Str written, StrView *out)
     }
 }
 
-static Status read_tags(Ddl *d, const AstNames *values, HeapValue *out)
+static Status read_tags(Ddl *d, Str event, const AstNames *values, HeapValue *out)
 {
     StrView *tags = ARENA_ARRAY(d->cx->arena, StrView, values->count);
     if (tags == NULL) {
         return ctx_nomem(d->cx, values->count * sizeof *tags);
     }
     for (uint32_t i = 0; i < values->count; i++) {
-        TRY(read_tag(d, values->items[i], &tags[i]));
+        TRY(read_tag(d, event, values->items[i], &tags[i]));
     }
     return catalog_array_value(d->cx, OID_TEXT, 1, tags, values->count, out);
 }
 
-static Status read_filters(Ddl *d, const AstList *filters, HeapValue *out_tags)
+static Status read_filters(Ddl *d, Str event, const AstList *filters, HeapValue *out_tags)
 {
     *out_tags = heap_null();
     for (uint32_t i = 0; i < filters->count; i++) {
@@ -139,7 +141,7 @@ static Status read_filters(Ddl *d, const AstList *filters, HeapValue *out_tags)
         if (i > 0) {
             return ddl_fail(d, -1, ST_SYNTAX_ERROR, "filter variable \"%s\" specified more than once", e->name.p);
         }
-        TRY(read_tags(d, &AST_CAST(e->arg, Name, NAME)->names, out_tags));
+        TRY(read_tags(d, event, &AST_CAST(e->arg, Name, NAME)->names, out_tags));
     }
     return ST_OK;
 }
@@ -155,7 +157,7 @@ Status ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q)
         return st;
     }
     TRY(check_event(d, q->event, q->filters.count > 0));
-    TRY(read_filters(d, &q->filters, &row[pg_event_trigger_evttags]));
+    TRY(read_filters(d, q->event, &q->filters, &row[pg_event_trigger_evttags]));
     TRY(check_name(d, NULL, q->name, 0));
     TRY(trigger_find_function(d, &q->function, OID_EVENT_TRIGGER, &function.oid));
     TRY(catalog_draw_oid(d->cx, d->v, &self.oid));

@@ -68,6 +68,12 @@ static bool is_among(const char *text, const char *const *list)
     return *list != NULL;
 }
 
+bool event_tag_rewrites(const char *tag)
+{
+    static const char *const rewriting[] = {"ALTER MATERIALIZED VIEW", "ALTER TABLE", "ALTER TYPE", NULL};
+    return is_among(tag, rewriting);
+}
+
 EventTagKind event_tag_kind(const char *tag)
 {
     static const char *const verbs[] = {"CREATE ", "ALTER ", "DROP "};

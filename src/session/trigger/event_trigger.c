@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/map.h"
 #include "catalog/objects/routine.h"
 #include "session/core.h"
 #include "session/routine.h"
@@ -27,6 +28,9 @@ struct EventRun {
     Arena arena;
     VEC(Written) written; /* in order; an object may come again */
     VEC(DdlObject) commands, dropped;
+    bool watches_rewrites; /* a trigger on table_rewrite is due for the tag */
+    U64Map rewrites;       /* those that have fired, each as its table's OID above the reason */
+    TableRewrite rewrite;  /* the one that is firing */
 };
 
 /* ---- what the statement writes ---- */
@@ -340,6 +344,7 @@ static Status fire(const EventRun *run, const char *event)
     Session *s = run->session;
     const DdlEvent *outer = s->sys.ddl_event;
     const DdlEvent told = {.is_drop = strcmp(event, EVENT_SQL_DROP) == 0,
+                           .rewrite = run->rewrite,
                            .commands = run->commands.v,
                            .dropped = run->dropped.v,
                            .n_commands = run->commands.n,
@@ -351,6 +356,32 @@ static Status fire(const EventRun *run, const char *event)
     s->sys.ddl_event = outer;
     s->own->block.statements = statements;
     s->own->block.pipelined = pipelined;
+    return st;
+}
+
+bool event_triggers_watch_rewrites(const Session *s)
+{
+    const EventRun *run = (const EventRun *)s->view.observer;
+    return run != NULL && run->watches_rewrites;
+}
+
+Status event_triggers_before_rewrite(Session *s, const CatRelation *table, RewriteReason reason)
+{
+    EventRun *run = (EventRun *)s->view.observer;
+    const uint64_t key = (uint64_t)table->oid << 32 | reason;
+    uint64_t unused = 0;
+    if (!event_triggers_watch_rewrites(s) || table->kind != 'r' || table->partitioning != NULL ||
+        u64map_get(&run->rewrites, key, &unused)) {
+        return ST_OK;
+    }
+    if (!u64map_put(&run->rewrites, key, 0)) {
+        return ctx_nomem(&s->cx, sizeof key);
+    }
+    s->view.observer = NULL; /* What the triggers write is not the statement's work. */
+    run->rewrite = (TableRewrite){table->oid, (int32_t)reason};
+    const Status st = fire(run, EVENT_TABLE_REWRITE);
+    run->rewrite = (TableRewrite){0};
+    s->view.observer = &run->observer;
     return st;
 }
 
@@ -384,7 +415,11 @@ Status event_triggers_begin(Session *s, const AstNode *tree, const char *tag, Ev
     run->written.budget = run->commands.budget = run->dropped.budget = &s->budget;
     (void)snprintf(run->tag, sizeof run->tag, "%s", tag);
     arena_init(&run->arena, &s->budget, RUN_ARENA_BYTES);
+    u64map_init(&run->rewrites, &s->budget);
     *out_run = run;
+    for (uint32_t i = 0; i < set.n && !run->watches_rewrites && event_tag_rewrites(tag); i++) {
+        TRY(is_due(run, set.rows[i].values, EVENT_TABLE_REWRITE, &run->watches_rewrites));
+    }
     TRY(fire(run, EVENT_COMMAND_START));
     s->view.observer = &run->observer;
     return ST_OK;
@@ -417,6 +452,7 @@ Status event_triggers_end(EventRun *run, Status st)
     VEC_DONE(&run->written);
     VEC_DONE(&run->commands);
     VEC_DONE(&run->dropped);
+    u64map_done(&run->rewrites);
     arena_done(&run->arena);
     mem_free(&s->budget, run, sizeof *run);
     return st;

@@ -12,6 +12,7 @@
 #define EVENT_COMMAND_START "ddl_command_start"
 #define EVENT_COMMAND_END "ddl_command_end"
 #define EVENT_SQL_DROP "sql_drop"
+#define EVENT_TABLE_REWRITE "table_rewrite"
 #define EVENT_LOGIN "login"
 
 typedef enum EventTagKind {
@@ -22,6 +23,12 @@ typedef enum EventTagKind {
 
 /* Returns whether a command tag, in upper case, fires event triggers, fires none, or is unknown. */
 EventTagKind event_tag_kind(const char *tag);
+
+/* Returns whether the command with this tag, in upper case, can fire table_rewrite. */
+bool event_tag_rewrites(const char *tag);
+
+/* The values of pg_event_trigger_table_rewrite_reason(). */
+typedef enum RewriteReason { REWRITE_PERSISTENCE = 1, REWRITE_DEFAULT = 2, REWRITE_COLUMN = 4 } RewriteReason;
 
 typedef struct EventRun EventRun;
 
@@ -45,6 +52,16 @@ STATUS event_triggers_note_dropped(Session *s, CatAddress object, bool original,
 
 /* Adds a row for this object to pg_event_trigger_ddl_commands(), for a statement that works on many objects. */
 STATUS event_triggers_note_command(Session *s, CatAddress object);
+
+/* Returns whether the running DDL statement would fire a trigger on table_rewrite. */
+bool event_triggers_watch_rewrites(const Session *s);
+
+/*
+ * Fires the table_rewrite triggers before the rows of `table` are written anew, once in a statement for each table and
+ * reason. It does nothing for a relation that stores no rows. The triggers may read the table, so its rows must fit
+ * its definition.
+ */
+STATUS event_triggers_before_rewrite(Session *s, const CatRelation *table, RewriteReason reason);
 
 /* Fires the triggers on login in the transaction of the login, and commits it if there are any. */
 STATUS event_triggers_login(Session *s);
