@@ -114,6 +114,51 @@ static size_t skip_bare_value(Str t, size_t at)
     }
 }
 
+/* The quotes and backslashes that begin at `at`. */
+static Str quotes_at(Str t, size_t at)
+{
+    size_t end = at;
+    while (end < t.len && is_one_of(t.p[end], "'\"\\")) {
+        end++;
+    }
+    return (Str){t.p + at, end - at};
+}
+
+/*
+ * Finds the inside of a quoted value, and returns false if its end is in doubt. However often the value is nested in
+ * SQL or JSON, its closing quote is spelled like its opening one, and an escaped quote is spelled otherwise. The last
+ * byte of `token` may be the quote that ends a literal.
+ */
+static bool find_quoted_password(Str token, size_t at, Span *out_inside)
+{
+    while (at < token.len && ascii_space(token.p[at])) {
+        at++;
+    }
+    const Str opening = quotes_at(token, at);
+    if (opening.len == 0 || opening.p[opening.len - 1] == '\\') {
+        return false;
+    }
+    const size_t begin = at + opening.len;
+    if ((str_eq(opening, STR_LIT("\"\"")) || str_eq(opening, STR_LIT("\\\"\\\""))) && begin < token.len &&
+        is_one_of(token.p[begin], " ;/>")) {
+        *out_inside = (Span){0}; /* the value is empty */
+        return true;
+    }
+    for (at = begin; (at = skip_until(token, at, "'\"\\\n")) < token.len && token.p[at] != '\n';) {
+        Str closing = quotes_at(token, at);
+        const size_t next = at + closing.len;
+        if (next == token.len && closing.len == opening.len + 1 && token.p[next - 1] == '\'') {
+            closing.len--;
+        }
+        if (str_eq(closing, opening) && (next == token.len || !is_in_word(token.p[next]))) {
+            *out_inside = (Span){begin, at};
+            return true;
+        }
+        at = next;
+    }
+    return false;
+}
+
 /* Where a quoted value ends depends on how often it is nested in SQL, so it takes the rest of the text. */
 static Span keyword_password(Str t, size_t at)
 {
@@ -151,6 +196,7 @@ typedef struct Hider {
     char *text;
     size_t in, out;
     size_t uri_looked; /* no URI begins before this */
+    bool keeps_quotes; /* see TEXT_IS_SQL_TO_RUN */
 } Hider;
 
 static void keep_until(Hider *h, size_t end)
@@ -180,7 +226,9 @@ static void hide_until(Hider *h, size_t until, size_t end, TextKind kind)
             secret = uri_password(t, h->in + 3, &h->uri_looked);
         } else if (t.p[h->in] == '=' && is_password_key(t, h->out) &&
                    (kind == TEXT_IS_PLAIN || ends_with(t, h->out, STR_LIT(";pwd")))) {
-            secret = keyword_password(t, h->in + 1);
+            if (!h->keeps_quotes || !find_quoted_password((Str){t.p, until}, h->in + 1, &secret)) {
+                secret = keyword_password(t, h->in + 1);
+            }
         }
         if (secret.begin == secret.end) {
             h->text[h->out++] = h->text[h->in++];
@@ -276,13 +324,15 @@ static size_t decode_literal(Str literal, char out[DECODED_BYTES_MAX])
 }
 
 /* Does a password appear once the literal's escapes are resolved and its parts joined? */
-static bool encodes_secret(Str literal)
+static bool encodes_secret(Str literal, bool keeps_quotes)
 {
     char value[DECODED_BYTES_MAX + 1], hidden[DECODED_BYTES_MAX + 1];
     size_t len = decode_literal(literal, value);
     value[len++] = '\''; /* A text that is not closed would count as cut. */
     memcpy(hidden, value, len);
-    return hide_connection_secrets(hidden, len, TEXT_IS_PLAIN) != len || memcmp(hidden, value, len) != 0;
+    Hider h = {.text = hidden, .keeps_quotes = keeps_quotes};
+    hide_until(&h, len, len, TEXT_IS_PLAIN);
+    return h.out != len || memcmp(hidden, value, len) != 0;
 }
 
 /* A literal whose spelling does not show where its password stands is hidden whole. */
@@ -291,7 +341,7 @@ static void hide_in_literal(Hider *h, size_t end, size_t sql_end)
     const size_t begin = h->out;
     hide_until(h, end, sql_end, TEXT_IS_PLAIN);
     const Str shown = {h->text + begin, h->out - begin};
-    if (h->in == end && shown.p[shown.len - 1] == '\'' && encodes_secret(shown)) {
+    if (h->in == end && shown.p[shown.len - 1] == '\'' && encodes_secret(shown, h->keeps_quotes)) {
         const size_t body = begin + skip_until(shown, 0, "'") + 1;
         ASSERT(body + 4 <= h->out); /* a keyword or a scheme has been found */
         memcpy(h->text + body, "***'", 4);
@@ -356,8 +406,8 @@ static void hide_in_sql(Hider *h, size_t end, unsigned depth)
 
 size_t hide_connection_secrets(char *text, size_t len, TextKind kind)
 {
-    Hider h = {.text = text};
-    if (kind == TEXT_IS_SQL) {
+    Hider h = {.text = text, .keeps_quotes = kind == TEXT_IS_SQL_TO_RUN};
+    if (kind != TEXT_IS_PLAIN) {
         hide_in_sql(&h, len, 0);
     } else {
         hide_until(&h, len, len, TEXT_IS_PLAIN);

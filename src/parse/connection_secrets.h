@@ -17,6 +17,8 @@
 typedef enum TextKind {
     TEXT_IS_SQL,   /* password=x counts only in literals and comments, because elsewhere it is a comparison */
     TEXT_IS_PLAIN, /* a value or a message */
+    /* SQL that will be run. A quoted password that clearly ends within its token keeps its quotes and what follows. */
+    TEXT_IS_SQL_TO_RUN,
 } TextKind;
 
 /* Returns whether the SQL text, as spelled, contains a URI or a password keyword before "=". This is much cheaper than

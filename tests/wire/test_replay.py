@@ -349,6 +349,27 @@ def the_manuals_examples_run():
     manual.run("REPLAY.md", ours, variables)
 
 
+def statements_still_run_without_their_quoted_passwords():
+    a, b = copies(2, "create table form (id int, body jsonb, note text)")
+    file = record(a, r"""insert into form values (1, '{"en": "<field password=\"a secret\"/>"}', 'kept-1')""",
+                  r"""insert into form values (2, E'{"en": "<field pwd=\\"b secret\\" x=\\"1\\"/>"}', 'kept-2')""",
+                  r"insert into form values (3, null, 'password = ''c\'' secret'' host=kept-3')",
+                  r"insert into form (note, id) values ('kept-4 password=''d secret''', 4)",
+                  r"""insert into form values (5, null, $$pwd="e"" secret";kept-5$$)""",
+                  r"""insert into form values (6, '{"en": "<field pwd=\"\"/>"}', 'kept-6')""")
+    assert b"secret" not in file.read_bytes()
+    run(a, "delete from form")
+    assert counts(replay(file, a, b, "--allow-writes")["answers"]) == {"equal": 6}
+    assert run(b, "select body ->> 'en', note from form order by id") == [
+        ('<field password="***"/>', "kept-1"), ('<field pwd="***" x="1"/>', "kept-2"),
+        (None, "password = '***' host=kept-3"), (None, "kept-4 password='***'"), (None, 'pwd="***";kept-5'),
+        ('<field pwd=""/>', "kept-6")]
+    # Where the value's end is in doubt, the rest of the statement is dropped.
+    file = record(a, "select 'password=' || 'f secret'", "select 'password=''g' || ' secret'''",
+                  "select 'password='\n' secret'", """select 'password="h"i secret'""")
+    assert b"secret" not in file.read_bytes()
+
+
 def logins_pass_and_no_password_is_recorded():
     file = record(HERE, "alter role postgres password 'own-secret'", "create role r encrypted password E'a\\'secret'",
                   "do $$ begin alter role r password 'b-secret' login; end $$",
@@ -396,5 +417,6 @@ with ours:
         a_full_or_stalled_disk_stops_only_the_recording,
         text_stays_text_in_the_page,
         the_manuals_examples_run,
+        statements_still_run_without_their_quoted_passwords,
         logins_pass_and_no_password_is_recorded,  # last, since it gives the administrator a password
     )

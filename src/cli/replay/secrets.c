@@ -144,7 +144,7 @@ bool put_without_passwords(Str sql, StrBuf *out)
         strbuf_append(out, sql.p, sql.len);
     }
     if (out->len > begin) {
-        out->len = begin + hide_connection_secrets(out->p + begin, out->len - begin, TEXT_IS_SQL);
+        out->len = begin + hide_connection_secrets(out->p + begin, out->len - begin, TEXT_IS_SQL_TO_RUN);
     }
     return sets_password || behind(sql, "dblink").p != NULL;
 }
