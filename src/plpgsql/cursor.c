@@ -20,7 +20,7 @@ static Status open_prepared(PlRun *run, const PlPrepared *prepared, FrameCursor 
 static Status open_query(PlRun *run, const PlQuery *query, FrameCursor how, Portal **out_cursor)
 {
     PlPrepared prepared;
-    const Status st = pl_prepare(run, query, &prepared);
+    const Status st = pl_prepare_cursor(run, query, &prepared);
     return pl_finish(run, &prepared, st == ST_OK ? open_prepared(run, &prepared, how, out_cursor) : st);
 }
 

@@ -29,7 +29,7 @@ static Status evaluate_using(PlRun *run, const PlQuery *query, FrameArguments *o
     return ST_OK;
 }
 
-Status pl_prepare(PlRun *run, const PlQuery *query, PlPrepared *out)
+static Status prepare(PlRun *run, const PlQuery *query, bool may_reuse, PlPrepared *out)
 {
     *out = (PlPrepared){0};
     if (!query->is_dynamic) {
@@ -45,7 +45,21 @@ Status pl_prepare(PlRun *run, const PlQuery *query, PlPrepared *out)
     TRY(evaluate_using(run, query, &out->using));
     out->using_variables = frame_arguments(&out->using);
     out->variables = &out->using_variables;
-    return pl_sql_ended(run, out->text, source_new(run->s, out->text, &out->source));
+    PlSite *site = run->sites[query->sql->number];
+    const Status st = may_reuse && site != NULL ? recent_texts_get(run->s, &site->executed, out->text, out->using.types,
+                                                                   out->using.n, &out->source)
+                                                : source_new(run->s, out->text, &out->source);
+    return pl_sql_ended(run, out->text, st);
+}
+
+Status pl_prepare(PlRun *run, const PlQuery *query, PlPrepared *out)
+{
+    return prepare(run, query, true, out);
+}
+
+Status pl_prepare_cursor(PlRun *run, const PlQuery *query, PlPrepared *out)
+{
+    return prepare(run, query, false, out);
 }
 
 Status pl_finish(PlRun *run, PlPrepared *prepared, Status st)

@@ -19,6 +19,7 @@
 #include "bind/system_columns.h"
 #include "expr/long_ref.h"
 #include "plpgsql/program.h"
+#include "session/plan_cache/recent_texts.h"
 #include "session/routine/used_columns.h"
 #include "types/array/array_list.h"
 #include "types/array/reshape.h"
@@ -117,6 +118,7 @@ typedef struct PlSite {
     VEC(PlInput) inputs;     /* by parameter number - 1 */
     bool reads_records;
     FrameVariables variables;
+    RecentTexts *executed; /* if the expression gives the text of an EXECUTE; NULL = none */
 
     /* As an expression: */
     uint64_t epoch; /* of the instance when it was bound; 0 = it is not */
@@ -525,10 +527,13 @@ typedef struct PlPrepared {
 } PlPrepared;
 
 /*
- * Gets a query ready to run. For EXECUTE it evaluates the text and the USING values, and parses the text. Call
- * pl_finish afterwards, also after a failure.
+ * Gets a query ready to run. For EXECUTE it evaluates the text and the USING values, and parses the text unless
+ * it has been kept. Call pl_finish afterwards, also after a failure.
  */
 STATUS pl_prepare(PlRun *run, const PlQuery *query, PlPrepared *out_prepared);
+
+/* Works like pl_prepare, for a query that is opened as a cursor. The text of an EXECUTE is then always parsed anew. */
+STATUS pl_prepare_cursor(PlRun *run, const PlQuery *query, PlPrepared *out_prepared);
 
 /* Releases what pl_prepare has parsed for a dynamic query, and returns `st`. */
 STATUS pl_finish(PlRun *run, PlPrepared *prepared, Status st);

@@ -169,6 +169,7 @@ void pl_site_done(PlSite *site)
     arena_done(&site->arena);
     VEC_DONE(&site->inputs);
     source_release(site->run->s, site->source);
+    recent_texts_free(site->run->s, site->executed);
     pl_variable_done(site->run, &site->operand);
 }
 

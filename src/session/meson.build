@@ -68,6 +68,7 @@ session_sources = files(
   'plan_cache/literals.c',
   'plan_cache/plan_tables.c',
   'plan_cache/plan_variants.c',
+  'plan_cache/recent_texts.c',
   'plan_cache/shared_plans.c',
   'plan_cache/text_cache.c',
   'plan_cache/text_slots.c',

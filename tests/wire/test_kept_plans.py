@@ -413,6 +413,18 @@ def a_plan_follows_a_table_that_grows_within_one_statement():
     assert calls == 4000 and read < 80_000, read  # A sequential scan for each call makes it 800,000.
 
 
+def dynamic_sql_keeps_plans_that_suit_its_values():
+    c.query("""create function dynamic_page(t int) returns setof int language plpgsql as $$
+        begin return query execute 'select id + 0 from note where team = $1 order by id desc limit 5' using t; end $$;
+        set pg_stat_statements.track = 'all'""")
+    for team in TEAMS * 5:
+        read, answer = rows_read(lambda: rows(f"select dynamic_page({team})"))
+        assert answer == rows(PAGE.format("note", f"team = {team}")) and read < 1000, (team, read)
+    counted = "select sum({}) from pg_stat_statements where query like 'select id + % from note where team%'"
+    assert number(counted.format("calls")) == 40 and number(counted.format("plans")) < 10
+    c.query("reset pg_stat_statements.track")
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query("alter database postgres set pg_stat_statements.track_planning = on")
@@ -431,4 +443,4 @@ with server.Server(sys.argv[1]) as node:
             short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
             a_generic_plan_over_many_partitions_waits_until_it_pays,
             a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many,
-            a_plan_follows_a_table_that_grows_within_one_statement)
+            a_plan_follows_a_table_that_grows_within_one_statement, dynamic_sql_keeps_plans_that_suit_its_values)
