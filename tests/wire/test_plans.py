@@ -422,6 +422,19 @@ def a_list_is_estimated_by_the_common_values_in_it() -> None:
         assert abs(scan["Plan Rows"] - scan["Actual Rows"]) <= 2, scan
 
 
+def an_index_that_stores_the_results_of_a_routine_spares_its_calls() -> None:
+    c.query("""create function prefix_of(name text) returns text language plpgsql immutable as $$
+          begin return split_part(name, '-', 1); end $$;
+        create table event (id int primary key, stream text, cause text, body text default repeat('x', 200));
+        insert into event select i, 's' || (i % 10 = 0)::int || '-' || i, 'c' || i % 4 || '-' || i
+          from generate_series(1, 10000) i;
+        create index event_prefixes on event (prefix_of(stream), id, prefix_of(cause)); analyze event""")
+    plan = str(rows_of("""explain select * from event
+        where prefix_of(stream) = 's0' and id >= 300 and prefix_of(cause) = 'c2' order by id limit 100"""))
+    c.query("drop table event; drop function prefix_of")
+    assert "event_prefixes" in plan and "event_pkey" not in plan and "Seq Scan" not in plan, plan
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
@@ -443,4 +456,5 @@ with server.Server(sys.argv[1]) as s:
             a_dimension_is_filtered_within_the_keys_in_use, several_keys_of_two_tables_belong_together,
             joins_and_sorts_filter_the_scans_below_them, a_filtered_side_is_built_to_spare_a_subquery_its_work,
             rows_that_rank_too_low_are_not_sorted_in_either_direction,
-            a_frozen_table_is_scanned_for_many_keys_and_searched_for_few, parameters_are_planned_for_where_they_matter)
+            a_frozen_table_is_scanned_for_many_keys_and_searched_for_few, parameters_are_planned_for_where_they_matter,
+            an_index_that_stores_the_results_of_a_routine_spares_its_calls)

@@ -31,12 +31,41 @@ static void cost_pages(const Scan *s, Match *m)
                                       s->ctids.share * s->rows * (c->cpu_tuple_cost + operations * c->cpu_operator_cost)};
 }
 
+static bool decides(const Match *m, uint32_t cond)
+{
+    bool is_done = m->covered != NULL && m->covered[cond];
+    for (uint32_t i = 0; i < m->n_done; i++) {
+        is_done |= m->done[i] == cond;
+    }
+    return is_done;
+}
+
+/*
+ * Returns the cost of the costly routines that the path's filter calls. Such conditions are tested last, so all paths
+ * make the same calls unless an index stores their results. Without an index on expressions they count as nothing.
+ */
+static double routines_cost(const Scan *s, const Match *m)
+{
+    bool may_be_stored = false;
+    uint32_t n_costly = 0;
+    for (uint32_t i = 0; i < s->relation->n_indexes; i++) {
+        may_be_stored |= s->relation->indexes[i].computed != NULL;
+    }
+    for (uint32_t i = 0; may_be_stored && i < s->conds->n; i++) {
+        n_costly += !decides(m, i) && build_is_costly(s->conds->v[i]);
+    }
+    const double rows = m->source != NULL  ? m->source->cost.rows
+                        : m->index != NULL ? m->tree_cost.rows
+                                           : s->ctids.share * s->rows;
+    return rows * n_costly * COST_ROUTINE * s->p->settings->cpu_operator_cost;
+}
+
 /* What the rows cost that are wanted, sorted where that is asked for. */
 static double price(const Scan *s, const Match *m)
 {
     enum { CAUTION = 2 }; /* the rows that pass a filter are rarely spread evenly over an order */
     PhysicalCost cost = m->cost;
-    cost.total += s->subplans_cost;
+    cost.total += s->subplans_cost + routines_cost(s, m);
     cost.rows = s->rows_out;
     cost.width = s->width;
     if (s->common != NULL && s->first_rows >= 0) {
