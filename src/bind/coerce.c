@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "bind/parent_row.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/upgrade.h"
 #include "expr/fold.h"
 #include "os/thread.h"
@@ -105,6 +106,9 @@ bool coerce_possible(Oid from, Oid to, CoerceContext context)
     }
     if (from == OID_UNKNOWN) {
         return to != OID_INTERNAL;
+    }
+    if (to == OID_CSTRING) {
+        return text_form_allows(from, to, context);
     }
     if (target->kind == 'p') {
         return pseudo_accepts(from, to);
@@ -222,6 +226,11 @@ static Status record_param(const Coercer *c, const Expr *e, const ValueType *to,
 
 /* ---- expressions ---- */
 
+static Status require_feature(const Coercer *c, Feature feature, const char *name)
+{
+    return c->view != NULL ? feature_require(c->view->catalog, feature, name, c->b.cx->err) : ST_OK;
+}
+
 static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                            int32_t location, const Expr **out)
 {
@@ -244,6 +253,11 @@ static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to,
     }
     if (type_is_composite(&e->type) && type_is_composite(to)) {
         return parent_row_convert(c, e, to, out);
+    }
+    /* The text of an array of strings is that of the array of the values which the strings stand for. */
+    if (to->oid == OID_RECORD_ARRAY && type_category(type_element(e->type.oid)) == 'S' && context == COERCE_EXPLICIT) {
+        const ValueType text = value_type_of(OID_TEXT);
+        TRY(expr_cast(&c->b, e, &text, EXPR_FORM_CAST_EXPLICIT, true, location, &e));
     }
     if (type_category(e->type.oid) != 'S' || context != COERCE_EXPLICIT) {
         return ST_NOT_FOUND;
@@ -297,6 +311,25 @@ static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, Co
     return st == ST_OK ? c->domain(c->param_arg, e, to, form, location, out) : st;
 }
 
+/* A user's cast WITH INOUT between two types serves their arrays too. Returns ST_NOT_FOUND if there is none. */
+static Status by_cast_of_elements(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context,
+                                  int32_t location, const Expr **out)
+{
+    const ValueType text = value_type_of(OID_TEXT);
+    const CastRow *cast = NULL;
+    if (!is_array(e->type.oid) || !is_array(to->oid)) {
+        return ST_NOT_FOUND;
+    }
+    const ValueType from_element = value_type_of(type_element(e->type.oid));
+    const ValueType to_element = value_type_of(type_element(to->oid));
+    TRY(coerce_find_user_cast(c, &from_element, &to_element, context, &cast));
+    if (cast == NULL || cast->method != 'i') {
+        return ST_NOT_FOUND;
+    }
+    TRY(expr_cast(&c->b, e, &text, EXPR_FORM_CAST_EXPLICIT, true, location, &e));
+    return expr_cast(&c->b, e, to, EXPR_FORM_CAST_EXPLICIT, context == COERCE_EXPLICIT, location, out);
+}
+
 Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                    int32_t location, const Expr **out)
 {
@@ -321,7 +354,11 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
         return widens && context == COERCE_EXPLICIT ? expr_relabel(&c->b, e, to->typmod, location, out) : ST_OK;
     }
     if (!coerce_possible(e->type.oid, to->oid, context)) {
-        return ST_NOT_FOUND;
+        return by_cast_of_elements(c, e, to, context, location, out);
+    }
+    if (to->oid == OID_CSTRING && e->type.oid != OID_UNKNOWN) {
+        TRY(require_feature(c, FEATURE_CSTRING_CASTS, "cstring"));
+        return expr_cast(&c->b, e, to, form, true, location, out);
     }
     bool literal = is_unknown_literal(e);
     if (type_by_oid(to->oid)->kind == 'p' && !(e->type.oid == OID_UNKNOWN && coerce_reads_literal(to->oid))) {

@@ -208,7 +208,8 @@ Status pl_compile(Session *s, const Routine *routine, Str source, const CatRelat
                   .arena = s->cx.arena,
                   .program = program,
                   .at = {.scanner = scan_begin(source.p, source.len), .line = 1},
-                  .checks_sql = routine == NULL || routine->is_validation};
+                  .checks_sql = routine != NULL ? routine->is_validation
+                                                : setting_on(s->settings, SETTING_check_function_bodies)};
     const Status st = compile(&p, table);
     if (st != ST_OK) {
         s->error.position = 0; /* it is one in a piece of the body */

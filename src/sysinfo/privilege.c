@@ -403,6 +403,43 @@ SYS_FN(acl_default)
     return sys_set_array(r, &b);
 }
 
+static Status acl_element(SysRow *r, const ArrayView *items, uint32_t i, AclItem *out_item)
+{
+    StrView text;
+    if (array_is_null(items, i)) {
+        return err_set(r->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "ACL arrays must not contain null values");
+    }
+    array_element(items, i, &text);
+    return acl_item(r->cx, r->view, strview_str(&text), out_item);
+}
+
+/* Does one item with the same grantee and grantor have all the privileges and grant options? */
+SYS_FN(acl_contains)
+{
+    ArrayView items;
+    AclItem asked, item;
+    array_view(r->args[0], &items);
+    TRY(acl_item(r->cx, r->view, strview_str(r->args[1]), &asked));
+    r->value.b = false;
+    for (uint32_t i = 0; i < items.n; i++) {
+        TRY(acl_element(r, &items, i, &item));
+        r->value.b |= item.grantee == asked.grantee && item.grantor == asked.grantor && item.grantee != ACL_NOBODY &&
+                      (asked.granted & ~item.granted) == 0 && (asked.grantable & ~item.grantable) == 0;
+    }
+    return ST_OK;
+}
+
+SYS_FN(make_acl_item)
+{
+    Wanted privileges;
+    TRY(wanted(r, strview_str(r->args[2]), ((AclMode)1 << ACL_BITS) - 1, &privileges));
+    const AclMode grantable = sys_bool(r, 3) ? privileges.plain : 0;
+    acl_put_item(&(AclItem){sys_oid(r, 0), sys_oid(r, 1), privileges.plain | privileges.grantable,
+                            grantable | privileges.grantable},
+                 &r->text);
+    return ST_OK;
+}
+
 static Status acl_explode(FnCtx *fx, SrfState *state, const void *const *values)
 {
     SysRow r;
@@ -410,13 +447,8 @@ static Status acl_explode(FnCtx *fx, SrfState *state, const void *const *values)
     TRY(sys_begin(fx, &r));
     array_view(values[0], &items);
     for (uint32_t i = 0; i < items.n; i++) {
-        StrView text;
         AclItem item;
-        if (array_is_null(&items, i)) {
-            return err_set(fx->cx->err, ST_NULL_VALUE_NOT_ALLOWED, "ACL arrays must not contain null values");
-        }
-        array_element(&items, i, &text);
-        TRY(acl_item(r.cx, r.view, strview_str(&text), &item));
+        TRY(acl_element(&r, &items, i, &item));
         for (unsigned k = 0; k < ACL_BITS; k++) {
             if (item.granted >> k & 1) {
                 StrView name = strview_make(privilege_names[k], (uint32_t)strlen(privilege_names[k]));
@@ -462,6 +494,8 @@ static const KernelDef kernels[] = {
     SYS("has_parameter_privilege_name", has_parameter_privilege, OF_OBJECT | FN_OF_CURRENT_ROLE),
     FORMS("pg_has_role", has_role, OF_ROLE),
     SYS("acldefault_sql", acl_default),
+    SYS("aclcontains", acl_contains, FN_READS_CATALOG, .since_format = 7),
+    SYS("makeaclitem", make_acl_item, .since_format = 7),
 };
 static const SrfDef srfs[] = {{.fn = 1689, .rows = acl_explode, .flags = FN_READS_CATALOG}};
 const SysList sys_privilege_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "types/aclitem.h"
 #include "types/array/array.h"
 #include "types/enum.h"
 #include "types/ops.h"
@@ -197,6 +198,19 @@ static Status text_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void
     return t->oid == OID_VARCHAR && t->typmod >= 4 ? varchar_limit(fx, v, t->typmod - 4, false) : ST_OK;
 }
 
+static Status aclitem_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out_value)
+{
+    StrBuf value;
+    TRY(check_utf8(fx->cx->err, text));
+    strbuf_init(&value, fx->cx->budget);
+    Status st = aclitem_read(fx, text, &value);
+    if (st == ST_OK) {
+        st = value.failed ? ctx_nomem(fx->cx, text.len) : text_in(fx, t, strbuf_str(&value), heap, out_value);
+    }
+    strbuf_done(&value);
+    return st;
+}
+
 /* ---- oid and its kin ---- */
 
 /* strtoul as PostgreSQL's oidin uses it: a sign is allowed, -1 is 4294967295. */
@@ -266,44 +280,6 @@ static Status reg_out(FnCtx *fx, const ValueType *t, uint32_t v, StrBuf *sb)
     }
     if (st == ST_OK && !found) {
         strbuf_printf(sb, "%u", v);
-    }
-    return st;
-}
-
-/* ---- aclitem ---- */
-
-/* As ACLs write names: in quotes only when there is more to them than letters, digits and underscores. */
-static Status acl_role_out(FnCtx *fx, Oid role, StrBuf *sb)
-{
-    static const ValueType type = {.oid = OID_REGROLE};
-    StrBuf name;
-    strbuf_init(&name, fx->cx->budget);
-    Status st = reg_out(fx, &type, role, &name);
-    Str text = strbuf_str(&name);
-    bool quoted = text.len > 2 && text.p[0] == '"', plain = quoted;
-    for (size_t i = 1; plain && i + 1 < text.len; i++) {
-        plain = isalnum((unsigned char)text.p[i]) || text.p[i] == '_';
-    }
-    strbuf_append(sb, text.p + plain, text.len - (plain ? 2 : 0));
-    st = st == ST_OK && name.failed ? ctx_nomem(fx->cx, text.len) : st;
-    strbuf_done(&name);
-    return st;
-}
-
-/* Roles stand as #OID in what the catalogs keep, so that they may change their names. */
-static Status aclitem_out(FnCtx *fx, Str text, StrBuf *sb)
-{
-    Status st = ST_OK;
-    for (size_t i = 0; st == ST_OK && i < text.len;) {
-        if (text.p[i] != '#' || (i > 0 && text.p[i - 1] != '/')) {
-            strbuf_putc(sb, text.p[i++]);
-            continue;
-        }
-        Oid role = 0;
-        for (i++; i < text.len && isdigit((unsigned char)text.p[i]); i++) {
-            role = role * 10 + (Oid)(text.p[i] - '0');
-        }
-        st = acl_role_out(fx, role, sb);
     }
     return st;
 }
@@ -541,8 +517,8 @@ Status type_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
     case OID_CSTRING:
     case OID_UNKNOWN:
     case OID_REFCURSOR:
-    case OID_JSON:
-    case OID_ACLITEM: return text_in(fx, t, text, heap, out);
+    case OID_JSON: return text_in(fx, t, text, heap, out);
+    case OID_ACLITEM: return aclitem_in(fx, t, text, heap, out);
     case OID_BYTEA: return bytea_in(fx, t, text, heap, out);
     case OID_OID: return oid_parse(fx, text, out);
     case OID_XID:

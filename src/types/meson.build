@@ -1,4 +1,5 @@
 types_sources = files(
+  'aclitem.c',
   'bits.c',
   'compare.c',
   'earlier_results.c',

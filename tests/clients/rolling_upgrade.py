@@ -188,6 +188,9 @@ TRIALS = {
     "VIEW_ROW_COLUMNS": Trial(
         "CREATE VIEW {0}.single AS SELECT 1 AS one; CREATE TABLE {0}.singles (id int) {1}",
         "SELECT count(*) = 0 FROM {0}.singles", "ALTER TABLE {0}.singles ADD r {0}.single", "55000"),
+    "CSTRING_CASTS": Trial(
+        "CREATE VIEW {0}.parsed AS SELECT int4in('1') AS one", "SELECT one = 1 FROM {0}.parsed",
+        "CREATE VIEW {0}.converted AS SELECT int4in(current_schema::cstring)", "55000"),
     "HEALTH": Trial(
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),

@@ -161,7 +161,7 @@ Status bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
     Frame frame = {0};
     Binder b = {.cx = cx, .env = env, .next_range = 1, .frame = &frame};
     ValueType tried[FN_CALL_ARGS];
-    CallArgs call = {.n = n, .location = -1};
+    CallArgs call = {.n = n, .variadic = true, .location = -1}; /* a variadic parameter takes the array as it is */
     Overload o;
     UserFn *u = NULL;
     bool is_polymorphic = false;

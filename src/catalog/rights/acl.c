@@ -9,9 +9,10 @@
 #include "catalog/rights/grants.h"
 #include "catalog/rights/loan.h"
 #include "catalog/rights/role_rights.h"
+#include "types/aclitem.h"
 #include "types/array/array.h"
 
-const char acl_letters[ACL_BITS + 1] = "arwdDxtXUCTcsAm";
+const char acl_letters[ACL_BITS + 1] = ACLITEM_LETTERS;
 
 /* ---- items as text ---- */
 

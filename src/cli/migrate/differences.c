@@ -70,7 +70,7 @@ static const struct Difference {
      "its domain refuses the NULL of an outer join, which PostgreSQL stores"},
     {COLUMNS("typelem IN (SELECT oid FROM pg_type WHERE typtype = 'd')"),
      "clients see an array of the domain's base type"},
-    {COLUMNS("typname IN ('aclitem', '_aclitem')"), "aclitem accepts any text, and has no ="},
+    {COLUMNS("typname IN ('aclitem', '_aclitem')"), "aclitem accepts any text"},
     {COLUMNS("typname = 'oidvector'"), "an oidvector always begins at subscript 0, and no index searches for it"},
     {CODE_WITH("anyelement|anynonarray|anycompatible") " AND EXISTS (SELECT FROM pg_type WHERE typtype = 'd'"
                                                        " AND oid >= 16384)",

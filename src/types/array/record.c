@@ -567,7 +567,9 @@ static Status are_identical(const FnCtx *fx, const StrView *a, const StrView *b,
     return st;
 }
 KERNEL2(k_image_eq, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b, &r));)
+KERNEL2(k_image_ne, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b, &r)); r = !r;)
 
 KERNEL_LIST(record_kernel_list, K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
             K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp),
-            K("record_image_eq", k_image_eq, .since_format = 5))
+            K("record_image_eq", k_image_eq, .since_format = 5),
+            K("record_image_ne", k_image_ne, .since_format = 7))
