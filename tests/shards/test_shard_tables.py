@@ -103,7 +103,7 @@ def foreign_keys_stay_in_one_group() -> None:
             "unique (k, n), foreign key (k, n) references x (k, n)")
     for constraint in good:
         c.query(f"create table x (k int, n int, {constraint}) with (distributed_by = k); drop table x")
-    c.query("create table x (k int, n int, unique (k, n)) with (distributed_by = k)")
+    c.query("create table x (k int, n int constraint a references ref, unique (k, n)) with (distributed_by = k)")
     for key, words in (("(n) references p (k)", "cannot reference distributed table"),
                        ("(n, k) references x (k, n)", "cannot reference distributed table"),
                        ("(k) references home", 'cannot reference table "home"'),

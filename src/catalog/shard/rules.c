@@ -264,18 +264,25 @@ static Status check_foreign_key(Ctx *cx, const CatRelation *child, const CatRela
     return cat_is_distributed(child) ? check_actions(cx, child, c) : ST_OK;
 }
 
+Status placement_check_foreign_key(Ctx *cx, CatView *v, const CatRelation *rel, const CatConstraint *c)
+{
+    ASSERT(c->type == 'f');
+    CatRelation *parent = NULL;
+    if (c->ref_table != rel->oid) {
+        TRY(catalog_relation(cx, v, c->ref_table, &parent));
+    }
+    const Status st = check_foreign_key(cx, rel, parent != NULL ? parent : rel, c);
+    catalog_release(parent);
+    return st;
+}
+
 Status placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel)
 {
     for (const CatConstraint *c = rel->constraints; rel->has_foreign_key && c < rel->constraints + rel->n_constraints;
          c++) {
-        CatRelation *parent = NULL;
-        if (c->type != 'f') {
-            continue;
+        if (c->type == 'f') {
+            TRY(placement_check_foreign_key(cx, v, rel, c));
         }
-        TRY(c->ref_table != rel->oid ? catalog_relation(cx, v, c->ref_table, &parent) : ST_OK);
-        const Status st = check_foreign_key(cx, rel, parent != NULL ? parent : rel, c);
-        catalog_release(parent);
-        TRY(st);
     }
     return ST_OK;
 }

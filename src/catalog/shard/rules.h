@@ -23,6 +23,8 @@ STATUS placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel);
 STATUS placement_check_partition(Ctx *cx, const CatRelation *parent, const CatRelation *partition);
 /* Checks that one group alone can enforce each foreign key of the table. The table may have any placement, or none. */
 STATUS placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel);
+/* Checks the same for the one foreign key `c` of the table, and so loads only the table that `c` references. */
+STATUS placement_check_foreign_key(Ctx *cx, CatView *v, const CatRelation *rel, const CatConstraint *c);
 /* Checks that one group alone can enforce each foreign key by which another table references this one. */
 STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);
 

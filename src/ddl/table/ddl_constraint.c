@@ -646,7 +646,9 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
                           .reset_keys = f.reset,
                           .n_reset_keys = f.n_reset};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
-    TRY(rows ? ddl_check_placed_foreign_keys(d, rel->oid) : ST_OK); /* a new table is placed later */
+    if (rows) { /* a new table is placed later */
+        TRY(ddl_check_placed_foreign_key(d, rel->oid, oid));
+    }
     bool is_empty = false;
     TRY(rows && column.len != 0 ? is_left_empty(d, &f.child->columns[f.keys[0] - 1], &is_empty) : ST_OK);
     return k.not_valid || is_empty ? ST_OK : check_references(d, rel->oid, oid);
