@@ -41,7 +41,8 @@ static Status put_class(SysRow *r, const CatRelation *rel, unsigned i)
     const CatKeyColumn *k = &key->columns[i];
     const Oid own_type = k->attnum > 0 ? rel->columns[k->attnum - 1].value_type.oid : key->computed->keys[i]->type.oid;
     CatOpclass opclass, visible;
-    if (!opclass_is_of_user(k->opclass) && own_type == k->type.oid) {
+    const OpclassRow *built_in = opclass_by_oid(k->opclass);
+    if (built_in != NULL && built_in->is_default && own_type == k->type.oid) {
         return ST_OK;
     }
     TRY(catalog_opclass(r->cx, r->view, k->opclass, &opclass));

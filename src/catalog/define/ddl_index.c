@@ -182,7 +182,8 @@ static STATUS index_depends(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid
     return st == ST_OK && !has_plain_column ? depend_add(cx, v, OID_CLASS_CLASS, oid, 0, OID_CLASS_CLASS, rel->oid, 0, 'a') : st;
 }
 
-static STATUS index_columns(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid, const CatIndexNew *x)
+static STATUS index_columns(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid, const CatIndexNew *x,
+                            const IndexVectors *vec)
 {
     Status st = ST_OK;
     for (unsigned i = 0; st == ST_OK && i < x->n_columns; i++) {
@@ -192,6 +193,9 @@ static STATUS index_columns(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid
         if (attnum > 0) {
             t = rel->columns[attnum - 1].value_type;
             t.typmod = rel->columns[attnum - 1].typmod;
+        }
+        if (i < x->n_keys) {
+            t.collation = vec->collation_oids[i];
         }
         st = attribute_add(cx, v, oid, (int16_t)(i + 1), str_from(name), &t, false, false);
     }
@@ -253,7 +257,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = class_update(cx, v, oid, pg_class_relpersistence, cat_char('u'));
     }
     if (st == ST_OK) {
-        st = index_columns(cx, v, rel, oid, x);
+        st = index_columns(cx, v, rel, oid, x, &vec);
     }
     if (st == ST_OK) {
         st = index_row(cx, v, rel->oid, oid, x, &vec);
@@ -360,6 +364,9 @@ static STATUS retype_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
             const CatColumn *c = &rel->columns[x->columns[i].attnum - 1];
             ValueType t = c->value_type;
             t.typmod = c->typmod;
+            if (i < x->n_keys) {
+                t.collation = vec.collation_oids[i];
+            }
             st = attribute_retype(cx, v, x->oid, (int16_t)(i + 1), &t);
         }
     }

@@ -129,6 +129,24 @@ static Status use_class_of_user(Key *k, const CatOpclass *class, const OpclassRo
                          (CatAddress){OPCLASS_CLASS.class_id, class->oid, 0});
 }
 
+/*
+ * Tells whether a built-in class, such as varchar_ops or text_pattern_ops, puts each value where the type's default class
+ * does. A list needs only the same equality, and a range the same order.
+ */
+static bool agrees_with_default(const Key *k, const CatKeyColumn *column)
+{
+    const OpclassRow *class = opclass_by_oid(column->opclass);
+    if (class == NULL || column->opclass >= OID_FIRST_NORMAL || class->type != OID_TEXT ||
+        !opclass_orders(class, column->type.oid)) {
+        return false;
+    }
+    if (!opclass_orders_bytes(class->oid)) {
+        return collator_is_deterministic(column->type.collator);
+    }
+    return k->strategy == PARTITION_RANGE ? collator_order(column->type.collator) == NULL
+                                          : collator_is_deterministic(column->type.collator);
+}
+
 static Status use_other_class(Key *k, const OpclassRow *standard, const CatKeyColumn *column)
 {
     Ddl *d = k->d;
@@ -143,6 +161,9 @@ static Status use_other_class(Key *k, const OpclassRow *standard, const CatKeyCo
     TRY(ddl_require_newest_format(d, "a partition key with the operator class", class.name));
     if (standard != NULL && opclass_is_of_user(class.oid)) {
         return use_class_of_user(k, &class, standard, &column->type);
+    }
+    if (agrees_with_default(k, column)) {
+        return ST_OK;
     }
     return class.type == OID_OID && class.is_default && k->strategy != PARTITION_HASH
                ? ST_OK
