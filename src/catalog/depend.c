@@ -5,7 +5,7 @@
 
 STATUS catalog_depend(Ctx *cx, CatView *v, CatAddress object, CatAddress on, char type)
 {
-    if (on.oid < OID_FIRST_NORMAL && on.oid != OID_PUBLIC) {
+    if (on.oid < OID_FIRST_NORMAL && on.oid != OID_PUBLIC && type != 'x') { /* 'x': DEPENDS ON EXTENSION plpgsql */
         return ST_OK; /* built-in objects are never dropped; PostgreSQL does not record these either */
     }
     HeapValue row[] = {cat_oid(object.class_id), cat_oid(object.oid), cat_int4(object.sub), cat_oid(on.class_id),

@@ -15,6 +15,7 @@
 #include "ddl/tablespace/tablespace.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/type/range_type.h"
+#include "ddl/routine/language.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/steps.h"
 #include "ddl/locale/text_search.h"
@@ -55,6 +56,23 @@ static const char *alter_function_name(const AstNode *tree)
                                         : "ALTER FUNCTION";
 }
 
+/* ALTER ... DEPENDS ON EXTENSION, whose action is 2 or -2, is named for its object. */
+static const char *extension_contents_name(const AstNode *tree)
+{
+    const AstAlterExtensionContentsStmt *q = (const AstAlterExtensionContentsStmt *)tree;
+    if (q->action == 1 || q->action == -1) {
+        return "ALTER EXTENSION";
+    }
+    switch (q->kind) {
+    case AST_OBJECT_INDEX: return "ALTER INDEX";
+    case AST_OBJECT_MATVIEW: return "ALTER MATERIALIZED VIEW";
+    case AST_OBJECT_TRIGGER: return "ALTER TRIGGER";
+    case AST_OBJECT_PROCEDURE: return "ALTER PROCEDURE";
+    case AST_OBJECT_ROUTINE: return "ALTER ROUTINE";
+    default: return "ALTER FUNCTION";
+    }
+}
+
 static const char *grant_name(const AstNode *tree)
 {
     return ((const AstGrantStmt *)tree)->is_grant ? "GRANT" : "REVOKE";
@@ -75,6 +93,7 @@ static const char *define_name(const AstNode *tree)
     switch (((const AstDefineStmt *)tree)->kind) {
     case AST_OBJECT_AGGREGATE: return "CREATE AGGREGATE";
     case AST_OBJECT_COLLATION: return "CREATE COLLATION";
+    case AST_OBJECT_LANGUAGE: return "CREATE LANGUAGE";
     case AST_OBJECT_OPERATOR: return "CREATE OPERATOR";
     case AST_OBJECT_TYPE: return "CREATE TYPE";
     case AST_OBJECT_TSCONFIGURATION: return "CREATE TEXT SEARCH CONFIGURATION";
@@ -88,10 +107,12 @@ static Status define(Ddl *d, const AstDefineStmt *q)
 {
     switch (q->kind) {
     case AST_OBJECT_AGGREGATE: return ddl_create_aggregate(d, q);
+    case AST_OBJECT_LANGUAGE: return ddl_create_language(d, q);
     case AST_OBJECT_OPERATOR: return ddl_create_operator(d, q);
     case AST_OBJECT_COLLATION: return ddl_create_collation(d, q);
     case AST_OBJECT_TSCONFIGURATION: return ddl_create_search_config(d, q);
     case AST_OBJECT_TSDICTIONARY: return ddl_create_dictionary(d, q);
+    case AST_OBJECT_TSTEMPLATE: return ddl_create_search_template(d, q);
     default: return ddl_unsupported(d, -1, define_name(&q->node));
     }
 }
@@ -112,7 +133,8 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
     X(ALTER_FDW_STMT, AlterFdwStmt, ddl_alter_wrapper, "ALTER FOREIGN DATA WRAPPER", NULL, 0) \
     X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
-    X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", NULL, 0) \
+    X(ALTER_EXTENSION_CONTENTS_STMT, AlterExtensionContentsStmt, ddl_alter_extension_contents, "ALTER EXTENSION", \
+      extension_contents_name, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_MAPPING_STMT, AlterMappingStmt, ddl_alter_mapping, "ALTER TEXT SEARCH CONFIGURATION", NULL, 0) \
     X(ALTER_OPERATOR_STMT, AlterOperatorStmt, ddl_alter_operator, "ALTER OPERATOR", NULL, 0) \

@@ -251,7 +251,7 @@ static Status collect_dependents(Drop *p, CatAddress object)
     uint32_t n;
     TRY(lock_dependents(p, object, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
-        const bool belongs = by[i].type == 'a' || by[i].type == 'e' || by[i].type == 'P'; /* to a table, extension or parent */
+        const bool belongs = strchr("aexP", by[i].type) != NULL; /* to a table, extension or parent */
         unsigned reason = by[i].type == 'i' ? FOR_INTERNAL : belongs ? FOR_AUTO : FOR_NORMAL;
         if (!same_object(by[i].object, object) || by[i].object.sub != object.sub) {
             TRY(collect(p, by[i].object, reason, object));

@@ -86,6 +86,7 @@ ddl_sources = files(
   'routine/cast.c',
   'routine/definition.c',
   'routine/function.c',
+  'routine/language.c',
   'shard/convert.c',
   'shard/place.c',
   'shard/steps.c',

@@ -5,6 +5,7 @@
 
 #include "catalog/method/family.h"
 #include "ddl/routine/routine_ddl.h"
+#include "types/extensions/extension.h"
 
 /* ---- names ---- */
 
@@ -109,8 +110,16 @@ static Status check_family_name(Ddl *d, const HeapValue *row, Str name, Oid sche
 
 static Status check_template_name(Ddl *d, const HeapValue *row, Str name, Oid schema)
 {
-    (void)schema;
-    return keep_name(d, &row[pg_ts_template_tmplname], name);
+    Str schema_name;
+    Oid other = 0;
+    if (oid_is_of_extension(cat_get_oid(&row[pg_ts_template_oid]))) {
+        TRY(keep_name(d, &row[pg_ts_template_tmplname], name));
+    }
+    TRY(find_in(d, AST_OBJECT_TSTEMPLATE, 0, name, schema, &other));
+    TRY(ddl_schema_text(d, schema, &schema_name));
+    return other == 0 ? ST_OK
+                      : ddl_fail(d, -1, ST_DUPLICATE_OBJECT,
+                                 "text search template \"%s\" already exists in schema \"%s\"", name.p, schema_name.p);
 }
 
 /* ---- the classes ---- */

@@ -2,8 +2,8 @@
  * ddl/support_objects.h: the classes of objects that stand for code of the server: access methods, operator classes,
  * parsers and the like. Private to ddl.
  *
- * Users make only operator classes and families (index/operator_class.h). Statements can still name the others, so DROP
- * ... IF EXISTS works.
+ * Users make only operator classes and families (index/operator_class.h), and templates (locale/text_search.h).
+ * Statements can still name the others, so DROP ... IF EXISTS works.
  */
 #ifndef RDB_DDL_SUPPORT_OBJECTS_H
 #define RDB_DDL_SUPPORT_OBJECTS_H

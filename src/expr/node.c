@@ -39,6 +39,9 @@ static uint16_t conversion_facts(const Expr *e)
         return 0;
     }
     Oid from = c->call.args[0].oid;
+    if (from == OID_MONEY && e->type.oid == OID_INT8) { /* A user's binary cast keeps the bits. */
+        return 0;
+    }
     bool stable = !c->is_typmod && (io_is_stable(from, false) || io_is_stable(e->type.oid, true));
     return (uint16_t)(EXPR_HAS_LEAK | (stable ? EXPR_HAS_STABLE : 0));
 }

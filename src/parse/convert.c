@@ -571,6 +571,69 @@ static Status conv_CreateForeignTableStmt(Conv *cv, const CreateForeignTableStmt
     return conv_list(cv, s->options, &d->options);
 }
 
+/* Appends an AstDefElem to a list that has room for it. `function` may be NULL. */
+static Status add_language_clause(Conv *cv, const char *name, const List *function, AstList *io_list)
+{
+    const DefElem clause = {.type = T_DefElem, .defname = (char *)name, .arg = (Node *)function, .location = -1};
+    return conv_DefElem(cv, &clause, &io_list->items[io_list->count++]);
+}
+
+/* CREATE LANGUAGE has a name and attributes, as the other statements that become an AstDefineStmt. */
+static Status conv_CreatePLangStmt(Conv *cv, const CreatePLangStmt *s, AstNode **out)
+{
+    const char *const names[] = {"handler", "inline", "validator"};
+    const List *const functions[] = {s->plhandler, s->plinline, s->plvalidator};
+    void *fresh, *name, *clauses;
+    TRY(new_node(cv, sizeof(AstDefineStmt), AST_DEFINE_STMT, -1, &fresh));
+    TRY(conv_alloc(cv, sizeof(Str), &name));
+    TRY(conv_alloc(cv, (ARRAY_LEN(names) + 1) * sizeof(AstNode *), &clauses));
+    AstDefineStmt *d = fresh;
+    *d = (AstDefineStmt){
+        .node = d->node, .kind = AST_OBJECT_LANGUAGE, .name = {name, 1}, .definition = {clauses, 0}, .replace = s->replace};
+    *out = &d->node;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (functions[i] != NULL) {
+            TRY(add_language_clause(cv, names[i], functions[i], &d->definition));
+        }
+    }
+    if (s->pltrusted) {
+        TRY(add_language_clause(cv, "trusted", NULL, &d->definition));
+    }
+    return conv_str(cv, s->plname, &d->name.items[0]);
+}
+
+/* Names a relation, or with `trigger` one of its triggers, as COMMENT does. */
+static Status conv_relation_name(Conv *cv, const RangeVar *relation, const List *trigger, AstNode **out)
+{
+    const char *const parts[] = {relation->catalogname, relation->schemaname, relation->relname,
+                                 trigger != NULL ? strVal(trigger->elements[0].ptr_value) : NULL};
+    void *fresh, *items;
+    TRY(new_node(cv, sizeof(AstName), AST_NAME, -1, &fresh));
+    TRY(conv_alloc(cv, ARRAY_LEN(parts) * sizeof(Str), &items));
+    AstName *d = fresh;
+    d->names = (AstNames){items, 0};
+    *out = &d->node;
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (parts[i] != NULL) {
+            TRY(conv_str(cv, parts[i], &d->names.items[d->names.count++]));
+        }
+    }
+    return ST_OK;
+}
+
+/* ALTER ... [NO] DEPENDS ON EXTENSION ties an object to an extension, as ADD and DROP do. Its action is 2, or -2. */
+static Status conv_AlterObjectDependsStmt(Conv *cv, const AlterObjectDependsStmt *s, AstNode **out)
+{
+    const AlterExtensionContentsStmt same = {.type = T_AlterExtensionContentsStmt,
+                                             .extname = s->extname->sval,
+                                             .action = s->remove ? -2 : 2,
+                                             .objtype = s->objectType,
+                                             .object = s->relation == NULL ? s->object : NULL};
+    TRY(conv_AlterExtensionContentsStmt(cv, &same, out));
+    AstAlterExtensionContentsStmt *d = (AstAlterExtensionContentsStmt *)*out;
+    return s->relation != NULL ? conv_relation_name(cv, s->relation, (const List *)s->object, &d->object) : ST_OK;
+}
+
 static bool all_strings(const List *list)
 {
     for (int i = 0; i < list_length(list); i++) {
@@ -602,10 +665,8 @@ static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
-    case T_CreatePLangStmt: return "CREATE LANGUAGE";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
-    case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";
     default: return NULL;
     }
 }
@@ -647,6 +708,8 @@ static Status conv_node(Conv *cv, const Node *node, AstNode **out)
     case T_String: return conv_String(cv, (const String *)node, out);
     case T_A_Star: return conv_A_Star(cv, (const A_Star *)node, out);
     case T_CreateForeignTableStmt: return conv_CreateForeignTableStmt(cv, (const CreateForeignTableStmt *)node, out);
+    case T_CreatePLangStmt: return conv_CreatePLangStmt(cv, (const CreatePLangStmt *)node, out);
+    case T_AlterObjectDependsStmt: return conv_AlterObjectDependsStmt(cv, (const AlterObjectDependsStmt *)node, out);
     case T_List: return conv_List(cv, (const List *)node, out);
     case T_Integer:
     case T_Float:

@@ -227,7 +227,9 @@ const Language PLPGSQL_LANGUAGE = {"plpgsql", compile, call_routine, free_compil
 
 /* ---- DO ---- */
 
-static Status read_options(Session *s, const AstDoStmt *stmt, Str *out_source)
+enum { OID_INLINE_HANDLER = 13561 }; /* plpgsql_inline_handler */
+
+static Status read_options(Session *s, const AstDoStmt *stmt, Str *out_source, Str *out_language)
 {
     Str language = {0};
     for (uint32_t i = 0; i < stmt->args.count; i++) {
@@ -241,26 +243,41 @@ static Status read_options(Session *s, const AstDoStmt *stmt, Str *out_source)
     if (out_source->p == NULL) {
         return err_set(&s->error, ST_SYNTAX_ERROR, "no inline code specified");
     }
-    if (language.p == NULL || str_eq(language, STR_LIT("plpgsql"))) {
+    *out_language = language.p != NULL ? language : STR_LIT("plpgsql");
+    return ST_OK;
+}
+
+/* Fails unless the current role may use the language, and it has the inline handler of PL/pgSQL. */
+static Status check_language(Session *s, Str name)
+{
+    const HeapValue key = cat_str(name);
+    CatRow row;
+    TRY(cat_find_one(&s->cx, &s->view, pg_language_name_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return err_set(&s->error, ST_UNDEFINED_OBJECT, "language \"%s\" does not exist", name.p);
+    }
+    if (cat_get_oid(&row.values[pg_language_laninline]) != OID_INLINE_HANDLER) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "language \"%s\" does not support inline code execution",
+                       name.p);
+    }
+    if (s->superuser) {
         return ST_OK;
     }
-    if (str_eq(language, STR_LIT("sql")) || str_eq(language, STR_LIT("c")) || str_eq(language, STR_LIT("internal"))) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "language \"%s\" does not support inline code execution",
-                       language.p);
-    }
-    return err_set(&s->error, ST_UNDEFINED_OBJECT, "language \"%s\" does not exist", language.p);
+    return row.values[pg_language_lanpltrusted].u8 != 0
+               ? catalog_may_use_language(&s->cx, &s->view, name)
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied for language %s", name.p);
 }
 
 /* The program lives in the portal's arena. */
 static Status run_do(Session *s, Portal *p, AstNode *tree)
 {
-    Str source = {0};
+    Str source = {0}, language = {0};
     PlProgram *program = NULL;
     PlRun *run = NULL;
     (void)p;
-    TRY(read_options(s, AST_CAST(tree, DoStmt, DO_STMT), &source));
+    TRY(read_options(s, AST_CAST(tree, DoStmt, DO_STMT), &source, &language));
     TRY(session_prepare(s));
-    TRY(s->superuser ? ST_OK : catalog_may_use_language(&s->cx, &s->view, STR_LIT("plpgsql")));
+    TRY(check_language(s, language));
     TRY(pl_compile(s, NULL, source, NULL, &program));
     TRY(pl_instance_new(s, program, &run));
     const Status st = run_in_frame(

@@ -363,6 +363,10 @@ static Status cast_without_row(const Registry *r, const ValueType *from, const V
         call->registry = r;
         return ST_OK;
     }
+    if (from->oid == OID_MONEY && to->oid == OID_INT8) { /* Only a user's cast WITHOUT FUNCTION leads here. */
+        conversion(call, from, to, k_identity);
+        return ST_OK;
+    }
     if (is_string_type(from->oid) || is_string_type(to->oid)) {
         ValueType wanted = base_form(*from);
         conversion(call, &wanted, to, k_io_cast);

@@ -47,11 +47,35 @@ Status search_read_dictionary(Oid template, Str options, Error *err, TsDictionar
                : err_set(err, ST_INVALID_PARAMETER_VALUE, "missing Rules parameter");
 }
 
-static STATUS dictionary_of_row(Ctx *cx, const HeapValue *row, TsDictionary *out)
+Status search_built_in_template(Ctx *cx, CatView *v, Oid *io_template)
+{
+    static const Oid working[] = {OID_TS_SIMPLE_TEMPLATE, OID_TS_SNOWBALL_TEMPLATE};
+    const HeapValue key = cat_oid(*io_template);
+    CatRow own, built_in;
+    if (*io_template < OID_FIRST_NORMAL || oid_is_of_extension(*io_template)) {
+        return ST_OK;
+    }
+    TRY(cat_find_one(cx, v, pg_ts_template_oid_index, &key, 1, &own));
+    for (size_t i = 0; own.values != NULL && i < ARRAY_LEN(working); i++) {
+        const HeapValue other = cat_oid(working[i]);
+        TRY(cat_find_one(cx, v, pg_ts_template_oid_index, &other, 1, &built_in));
+        if (cat_get_oid(&own.values[pg_ts_template_tmplinit]) ==
+                cat_get_oid(&built_in.values[pg_ts_template_tmplinit]) &&
+            cat_get_oid(&own.values[pg_ts_template_tmpllexize]) ==
+                cat_get_oid(&built_in.values[pg_ts_template_tmpllexize])) {
+            *io_template = working[i];
+        }
+    }
+    return ST_OK;
+}
+
+static STATUS dictionary_of_row(Ctx *cx, CatView *v, const HeapValue *row, TsDictionary *out)
 {
     const HeapValue *options = &row[pg_ts_dict_dictinitoption];
-    TRY(search_read_dictionary(cat_get_oid(&row[pg_ts_dict_dicttemplate]),
-                               options->state == HEAP_PRESENT ? cat_get_str(options) : STR_LIT(""), cx->err, out));
+    Oid template = cat_get_oid(&row[pg_ts_dict_dicttemplate]);
+    TRY(search_built_in_template(cx, v, &template));
+    TRY(search_read_dictionary(template, options->state == HEAP_PRESENT ? cat_get_str(options) : STR_LIT(""), cx->err,
+                               out));
     out->oid = cat_get_oid(&row[pg_ts_dict_oid]);
     return ST_OK;
 }
@@ -76,7 +100,7 @@ static STATUS load_config(Ctx *cx, CatView *v, Arena *arena, const HeapValue *oi
             return err_set(cx->err, ST_CORRUPTED, "text search configuration %u has an invalid mapping",
                            cat_get_oid(oid));
         }
-        TRY(dictionary_of_row(cx, dictionary.values, next));
+        TRY(dictionary_of_row(cx, v, dictionary.values, next));
         map[type].v = map[type].n++ == 0 ? next : map[type].v;
     }
     *out = (struct TsLanguage){.config = cat_get_oid(oid), .map = map};
@@ -142,7 +166,7 @@ static STATUS load_lookup(Ctx *cx, CatView *v, Arena *arena, const TsLookup **ou
     for (uint32_t i = 0; i < dictionaries.n; i++) {
         const HeapValue *row = dictionaries.rows[i].values;
         if (cat_get_oid(&row[pg_ts_dict_oid]) >= OID_FIRST_NORMAL) {
-            TRY(dictionary_of_row(cx, row, &own_dictionaries[lookup->dictionaries.n++]));
+            TRY(dictionary_of_row(cx, v, row, &own_dictionaries[lookup->dictionaries.n++]));
         }
     }
     for (uint32_t i = 0; i < extension_count; i++) {

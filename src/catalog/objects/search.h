@@ -43,6 +43,9 @@ bool search_next_option(Str *io_options, SearchOption *out_option);
  */
 STATUS search_read_dictionary(Oid template, Str options, Error *err, TsDictionary *out_dictionary);
 
+/* Replaces a user's template by `simple` or `snowball` if it has the functions of that one. Any other template stays. */
+STATUS search_built_in_template(Ctx *cx, CatView *v, Oid *io_template);
+
 /*
  * Sets *out_uses to whether the index's keys can depend on the configuration or dictionary `object`. With `object` 0 it
  * tells whether they can depend on one that the index does not name.

@@ -173,8 +173,12 @@ static Status is_permanent_row(Ctx *cx, CatView *v, CatTableNo table, const Heap
     case CAT_pg_largeobject_metadata:
     case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data:
-    case CAT_pg_shdepend:
-    case CAT_pg_depend: *out_is = false; return ST_OK;
+    case CAT_pg_shdepend: *out_is = false; return ST_OK;
+    case CAT_pg_depend: /* ALTER ... DEPENDS ON EXTENSION writes no other row. */
+        *out_is = false;
+        return row[pg_depend_deptype].u8 == 'x'
+                   ? is_permanent_object(cx, v, cat_get_oid(&row[pg_depend_classid]), &row[pg_depend_objid], out_is)
+                   : ST_OK;
     default: /* what a definition writes into pg_depend, pg_shdepend or a private table comes with a row that counts */
         *out_is = strncmp(cat_table_defs[table].name, "pg_", strlen("pg_")) == 0;
         return ST_OK;

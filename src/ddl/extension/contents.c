@@ -1,5 +1,5 @@
 /*
- * ddl/extension/contents.c: ALTER EXTENSION ... ADD, DROP and SET SCHEMA.
+ * ddl/extension/contents.c: ALTER EXTENSION ... ADD, DROP and SET SCHEMA, and ALTER ... DEPENDS ON EXTENSION.
  */
 #include "catalog/extension/members.h"
 #include "catalog/objects/extension.h"
@@ -16,6 +16,47 @@ static Oid oid_of(const CatRow *extension)
 static Oid schema_of(const CatRow *extension)
 {
     return cat_get_oid(&extension->values[pg_extension_extnamespace]);
+}
+
+/* ---- DEPENDS ON EXTENSION ---- */
+
+/* Returns the row of pg_depend by which the object goes with the extension. out_row->values is NULL if there is none. */
+static Status find_mark(Ddl *d, CatAddress object, Oid extension, CatRow *out_row)
+{
+    const HeapValue key[] = {cat_oid(object.class_id), cat_oid(object.oid)};
+    CatRowSet set;
+    TRY(cat_find(d->cx, d->v, pg_depend_depender_index, key, ARRAY_LEN(key), &set));
+    *out_row = (CatRow){0};
+    for (uint32_t i = 0; i < set.n; i++) {
+        const HeapValue *row = set.rows[i].values;
+        if (row[pg_depend_deptype].u8 == 'x' && cat_get_oid(&row[pg_depend_refobjid]) == extension) {
+            *out_row = set.rows[i];
+        }
+    }
+    return ST_OK;
+}
+
+/* It takes the ownership of the object, and no privilege on the extension. */
+static Status alter_depends(Ddl *d, const AstAlterExtensionContentsStmt *q)
+{
+    const AstString name = {.node = {AST_STRING, -1}, .text = q->name};
+    CatAddress object;
+    CatRow extension = {0}, mark;
+    Oid oid = 0;
+    TRY(feature_require(d->v->catalog, FEATURE_SUPPORT_OBJECTS, "ALTER ... DEPENDS ON EXTENSION", d->cx->err));
+    TRY(ddl_open_object(d, q->kind, q->object, &object));
+    while (extension.values == NULL) { /* Each further round follows another session's DROP. */
+        TRY(ctx_poll(d->cx));
+        TRY(EXTENSION_CLASS.lookup(d, AST_OBJECT_EXTENSION, &name.node, false, &oid));
+        TRY(object_lock(d, &EXTENSION_CLASS, oid, LOCK_ACCESS_SHARE));
+        TRY(object_row(d, &EXTENSION_CLASS, oid, &extension));
+    }
+    TRY(find_mark(d, object, oid, &mark));
+    if (q->action < 0) {
+        return mark.values != NULL ? cat_delete(d->cx, d->v, CAT_pg_depend, &mark) : ST_OK;
+    }
+    return mark.values == NULL ? catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_EXTENSION, oid, 0}, 'x')
+                               : ST_OK;
 }
 
 /* ---- ADD and DROP ---- */
@@ -57,6 +98,9 @@ Status ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt 
     CatAddress object;
     CatRow extension;
     Oid owning = 0;
+    if (q->action == 2 || q->action == -2) {
+        return alter_depends(d, q);
+    }
     TRY(feature_require(d->v->catalog, FEATURE_EXTENSION_SCRIPTS, "ALTER EXTENSION", d->cx->err));
     TRY(extension_open(d, q->name, LOCK_EXCLUSIVE, &extension));
     if (oid_of(&extension) < OID_FIRST_NORMAL) {

@@ -1,5 +1,5 @@
 /*
- * ddl/locale/text_search.c: CREATE and ALTER TEXT SEARCH CONFIGURATION and DICTIONARY.
+ * ddl/locale/text_search.c: CREATE and ALTER TEXT SEARCH CONFIGURATION and DICTIONARY; CREATE of a TEMPLATE.
  *
  * An index must have the keys that its expressions give (I11 of the catalog), so a change builds those indexes again
  * that use the object. PostgreSQL leaves that to the user.
@@ -280,6 +280,61 @@ Status ddl_create_search_config(Ddl *d, const AstDefineStmt *q)
     return refresh_indexes(d, 0);
 }
 
+/* ---- templates ---- */
+
+/* Finds a function that takes `n` values of type internal. No library is loaded, so it must be built in. */
+static Status template_function(Ddl *d, const AstDefElem *e, uint32_t n, HeapValue *out_oid)
+{
+    const Oid arguments[] = {OID_INTERNAL, OID_INTERNAL, OID_INTERNAL, OID_INTERNAL};
+    AstNames name;
+    CatRow row;
+    ASSERT(n <= ARRAY_LEN(arguments));
+    TRY(routine_attribute_name(d, e, &name));
+    TRY(routine_find_named(d, &name, arguments, n, &row));
+    if (cat_get_oid(&row.values[pg_proc_prorettype]) != OID_INTERNAL) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "function %s should return type internal",
+                        name.items[name.count - 1].p);
+    }
+    *out_oid = row.values[pg_proc_oid];
+    return cat_get_oid(out_oid) < OID_FIRST_NORMAL
+               ? ST_OK
+               : ddl_unsupported(d, -1, "a text search template whose functions are not built in");
+}
+
+Status ddl_create_search_template(Ddl *d, const AstDefineStmt *q)
+{
+    const Str name = q->name.items[q->name.count - 1];
+    HeapValue row[] = {[pg_ts_template_tmplinit] = cat_oid(0), [pg_ts_template_tmpllexize] = cat_oid(0)};
+    Oid schema = 0, oid = 0;
+    TRY(session_must_be_superuser(d->s, "must be superuser to create text search templates"));
+    TRY(feature_require(d->v->catalog, FEATURE_SUPPORT_OBJECTS, "CREATE TEXT SEARCH TEMPLATE", d->cx->err));
+    TRY(ddl_type_schema(d, &q->name, &schema));
+    if (schema == d->v->temp) {
+        return ddl_unsupported(d, -1, "a temporary object of text search");
+    }
+    for (uint32_t i = 0; i < q->definition.count; i++) {
+        const AstDefElem *e = AST_CAST(q->definition.items[i], DefElem, DEF_ELEM);
+        if (str_eq(e->name, STR_LIT("init"))) {
+            TRY(template_function(d, e, 1, &row[pg_ts_template_tmplinit]));
+        } else if (str_eq(e->name, STR_LIT("lexize"))) {
+            TRY(template_function(d, e, 4, &row[pg_ts_template_tmpllexize]));
+        } else {
+            return ddl_fail(d, -1, ST_SYNTAX_ERROR, "text search template parameter \"%s\" not recognized", e->name.p);
+        }
+    }
+    if (cat_get_oid(&row[pg_ts_template_tmpllexize]) == 0) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "text search template lexize method is required");
+    }
+    TRY(name_is_free(d, AST_OBJECT_TSTEMPLATE, name, schema));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
+    row[pg_ts_template_oid] = cat_oid(oid);
+    row[pg_ts_template_tmplname] = cat_str(name);
+    row[pg_ts_template_tmplnamespace] = cat_oid(schema);
+    TRY(cat_insert(d->cx, d->v, CAT_pg_ts_template, row));
+    return catalog_depend(d->cx, d->v, (CatAddress){CLASS_TEMPLATE, oid, 0}, (CatAddress){CLASS_NAMESPACE, schema, 0},
+                          'n');
+}
+
 /* ---- the options of dictionaries ---- */
 
 static bool is_given(const AstList *options, uint32_t from, Str name)
@@ -304,6 +359,7 @@ static Status merge_options(Ddl *d, Oid template, Str stored, const AstList *giv
     const char *text = "";
     SearchOption option;
     TsDictionary unused = {0};
+    TRY(search_built_in_template(d->cx, d->v, &template));
     const bool is_known =
         template == OID_TS_SIMPLE_TEMPLATE || template == OID_TS_SNOWBALL_TEMPLATE || oid_is_of_extension(template);
     while (search_next_option(&stored, &option)) {

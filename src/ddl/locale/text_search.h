@@ -1,5 +1,5 @@
 /*
- * ddl/locale/text_search.h: text search configurations and dictionaries. Private to ddl.
+ * ddl/locale/text_search.h: text search configurations, dictionaries and templates. Private to ddl.
  */
 #ifndef RDB_DDL_TEXT_SEARCH_H
 #define RDB_DDL_TEXT_SEARCH_H
@@ -13,6 +13,9 @@ STATUS ddl_create_search_config(Ddl *d, const AstDefineStmt *q);
 
 /* Executes CREATE TEXT SEARCH DICTIONARY. */
 STATUS ddl_create_dictionary(Ddl *d, const AstDefineStmt *q);
+
+/* Executes CREATE TEXT SEARCH TEMPLATE. */
+STATUS ddl_create_search_template(Ddl *d, const AstDefineStmt *q);
 
 /* Changes the mappings of a text search configuration, and rebuilds the indexes whose keys that changes. */
 STATUS ddl_alter_mapping(Ddl *d, const AstAlterMappingStmt *q);

@@ -13,6 +13,7 @@
 #include "ddl/extension/extension.h"
 #include "ddl/object_class.h"
 #include "ddl/role/grant_parameter.h"
+#include "ddl/routine/language.h"
 #include "ddl/shard/steps.h"
 #include "types/extensions/extension.h"
 

@@ -15,36 +15,6 @@ static Str name_in(const AstNode *node)
     return node->tag == AST_STRING ? ((const AstString *)node)->text : AST_CAST(node, Name, NAME)->names.items[0];
 }
 
-/* ---- languages ---- */
-
-static Status find_language(Ddl *d, AstObjectKind kind, const AstNode *node, bool missing_ok, Oid *out_oid)
-{
-    const Str name = name_in(node);
-    const HeapValue key = cat_str(name);
-    CatRow row;
-    (void)kind;
-    TRY(cat_find_one(d->cx, d->v, pg_language_name_index, &key, 1, &row));
-    *out_oid = row.values != NULL ? cat_get_oid(&row.values[pg_language_oid]) : 0;
-    if (*out_oid == 0 && missing_ok) {
-        session_notice(d->s, "NOTICE", ST_OK, NULL, "language \"%s\" does not exist, skipping", name.p);
-    }
-    return *out_oid != 0 || missing_ok ? ST_OK
-                                       : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "language \"%s\" does not exist", name.p);
-}
-
-const ObjectClass LANGUAGE_CLASS = {.class_id = 2612,
-                                    .table = CAT_pg_language,
-                                    .by_oid = pg_language_oid_index,
-                                    .kinds = {AST_OBJECT_LANGUAGE},
-                                    .n_kinds = 1,
-                                    .name = pg_language_lanname,
-                                    .owner = pg_language_lanowner,
-                                    .acl = pg_language_lanacl,
-                                    .acl_kind = 'l',
-                                    .lookup = find_language};
-
-/* ---- parameters ---- */
-
 /* One lock for all of them and for all databases, since a parameter without a row has no OID. */
 static Status lock_parameters(Ddl *d)
 {

@@ -1,13 +1,10 @@
 /*
- * ddl/role/grant_parameter.h: privileges on configuration parameters, and languages as a class of objects. Private to
- * ddl.
+ * ddl/role/grant_parameter.h: privileges on configuration parameters. Private to ddl.
  */
 #ifndef RDB_DDL_ROLE_GRANT_PARAMETER_H
 #define RDB_DDL_ROLE_GRANT_PARAMETER_H
 
 #include "ddl/object_class.h"
-
-extern const ObjectClass LANGUAGE_CLASS;
 
 /* Executes GRANT or REVOKE ... ON PARAMETER. */
 STATUS grant_on_parameters(Ddl *d, const AstGrantStmt *q);

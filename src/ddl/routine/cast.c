@@ -2,6 +2,7 @@
  * ddl/routine/cast.c: CREATE CAST, and casts as an object class. A cast belongs to the owners of its two types.
  */
 #include "catalog/shard/oid_tape.h"
+#include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
 
@@ -94,6 +95,42 @@ static Status read_function(Ddl *d, const AstObjectWithArgs *name, const ValueTy
     return check_function(d, u, source, target);
 }
 
+/* Tells whether a value of the type is stored as the characters of its text. */
+static bool is_stored_as_text(const TypeRow *type)
+{
+    return type->category == 'S' || type->oid == OID_JSON || type->oid == OID_XML;
+}
+
+/*
+ * Checks a cast WITHOUT FUNCTION. Kernels trust their arguments, so no cast may make an invalid value: a text is read by
+ * the target's input function, and other bytes are kept only where both types accept all of them.
+ */
+static Status check_binary(Ddl *d, const ValueType *source, const ValueType *target)
+{
+    const TypeRow *from = type_by_oid(source->oid), *to = type_by_oid(target->oid);
+    const bool is_amount = source->oid == OID_MONEY && target->oid == OID_INT8;
+    TRY(session_must_be_superuser(d->s, "must be superuser to create a cast WITHOUT FUNCTION"));
+    if (from->len != to->len || from->byval != to->byval || from->align != to->align) {
+        return invalid(d, "source and target data types are not physically compatible");
+    }
+    if (type_has_domain(source) || type_has_domain(target)) {
+        return invalid(d, "domain data types must not be marked binary-compatible");
+    }
+    if (type_is_composite(source) || type_is_composite(target)) {
+        return invalid(d, "composite data types are not binary-compatible");
+    }
+    if (from->kind == 'e' || to->kind == 'e') {
+        return invalid(d, "enum data types are not binary-compatible");
+    }
+    if (type_element(source->oid) != 0 || type_element(target->oid) != 0) {
+        return invalid(d, "array data types are not binary-compatible");
+    }
+    if (from != to && !(is_stored_as_text(from) && is_stored_as_text(to)) && !is_amount) {
+        return ddl_unsupported(d, -1, "a cast WITHOUT FUNCTION between these types");
+    }
+    return feature_require(d->v->catalog, FEATURE_SUPPORT_OBJECTS, "CREATE CAST WITHOUT FUNCTION", d->cx->err);
+}
+
 static Status store(Ddl *d, HeapValue *row)
 {
     const CatAddress used[] = {{CLASS_TYPE, cat_get_oid(&row[pg_cast_castsource]), 0},
@@ -131,7 +168,7 @@ Status ddl_create_cast(Ddl *d, const AstCreateCastStmt *q)
                        type_has_domain(&source) ? "source" : "target");
     }
     if (q->function == NULL && !q->inout) {
-        return ddl_unsupported(d, -1, "CREATE CAST WITHOUT FUNCTION");
+        TRY(check_binary(d, &source, &target));
     }
     TRY(q->function != NULL ? read_function(d, q->function, &source, &target, &function) : ST_OK);
     if (type_declared(&source) == type_declared(&target)) {
@@ -139,7 +176,7 @@ Status ddl_create_cast(Ddl *d, const AstCreateCastStmt *q)
     }
     row[pg_cast_castfunc] = cat_oid(function);
     row[pg_cast_castcontext] = cat_char(q->context == 0 ? 'i' : q->context == 1 ? 'a' : 'e');
-    row[pg_cast_castmethod] = cat_char(function != 0 ? 'f' : 'i');
+    row[pg_cast_castmethod] = cat_char(function != 0 ? 'f' : q->inout ? 'i' : 'b');
     return store(d, row);
 }
 

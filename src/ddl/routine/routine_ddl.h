@@ -31,7 +31,7 @@ STATUS ddl_create_operator(Ddl *d, const AstDefineStmt *q);
 /* Executes ALTER OPERATOR ... SET. */
 STATUS ddl_alter_operator(Ddl *d, const AstAlterOperatorStmt *q);
 
-/* Executes CREATE CAST. WITHOUT FUNCTION fails with 0A000. */
+/* Executes CREATE CAST. */
 STATUS ddl_create_cast(Ddl *d, const AstCreateCastStmt *q);
 
 /* ---- names.c ---- */

@@ -203,6 +203,7 @@ static Status record_dependencies(Ddl *d, const RoutineNew *r, CatAddress routin
 {
     const Oid result = cat_get_oid(&r->row[pg_proc_prorettype]);
     TRY(object_depend(d, routine, (CatAddress){CLASS_NAMESPACE, cat_get_oid(&r->row[pg_proc_pronamespace]), 0}));
+    TRY(object_depend(d, routine, (CatAddress){CLASS_LANGUAGE, cat_get_oid(&r->row[pg_proc_prolang]), 0}));
     TRY(depend_on_type(d, routine, result));
     for (uint32_t i = 0; i < r->n_params; i++) {
         bool is_new = r->types[i] != result;

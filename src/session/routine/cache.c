@@ -75,6 +75,17 @@ static Status find_row(Session *s, Oid oid, CatRow *out)
                                : err_set(&s->error, ST_UNDEFINED_FUNCTION, "function with OID %u does not exist", oid);
 }
 
+/* Tells whether a row of pg_language has the call handler of a built-in language. */
+static Status has_handler_of(Session *s, const HeapValue *row, const Language *language, bool *out_has)
+{
+    const HeapValue key = cat_text(language->name);
+    CatRow built_in;
+    TRY(cat_find_one(&s->cx, &s->view, pg_language_name_index, &key, 1, &built_in));
+    *out_has = built_in.values != NULL &&
+               cat_get_oid(&built_in.values[pg_language_lanplcallfoid]) == cat_get_oid(&row[pg_language_lanplcallfoid]);
+    return ST_OK;
+}
+
 static Status find_language(Session *s, Oid oid, const Language **out)
 {
     const HeapValue key = cat_oid(oid);
@@ -86,15 +97,18 @@ static Status find_language(Session *s, Oid oid, const Language **out)
     }
     TRY(cat_find_one(&s->cx, &s->view, pg_language_oid_index, &key, 1, &row));
     const Str name = row.values != NULL ? cat_get_str(&row.values[pg_language_lanname]) : STR_LIT("?");
-    while (language != NULL && *language != NULL && !str_eq(name, str_from((*language)->name))) {
-        language++;
+    for (; row.values != NULL && language != NULL && *language != NULL; language++) {
+        bool is_it = str_eq(name, str_from((*language)->name));
+        if (!is_it) {
+            TRY(has_handler_of(s, row.values, *language, &is_it));
+        }
+        if (is_it) {
+            *out = *language;
+            return ST_OK;
+        }
     }
-    if (language == NULL || *language == NULL) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "a function of language %.*s is not supported here",
-                       (int)name.len, name.p);
-    }
-    *out = *language;
-    return ST_OK;
+    return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "a function of language %.*s is not supported here",
+                   (int)name.len, name.p);
 }
 
 /* Returns a concrete type in place of a polymorphic one, for validation, which has no arguments. */

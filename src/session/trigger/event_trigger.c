@@ -57,6 +57,10 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_description:
         return (CatAddress){cat_get_oid(&row[pg_description_classoid]), cat_get_oid(&row[pg_description_objoid]),
                             (int32_t)row[pg_description_objsubid].u32};
+    case CAT_pg_depend: /* ALTER ... DEPENDS ON EXTENSION writes no other row. */
+        return row[pg_depend_deptype].u8 == 'x'
+                   ? (CatAddress){cat_get_oid(&row[pg_depend_classid]), cat_get_oid(&row[pg_depend_objid]), 0}
+                   : (CatAddress){0};
     case CAT_pg_ts_config_map:
         return (CatAddress){cat_table_defs[CAT_pg_ts_config].oid, cat_get_oid(&row[pg_ts_config_map_mapcfg]), 0};
     case CAT_pg_class:
@@ -66,11 +70,13 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_opclass:
     case CAT_pg_opfamily:
     case CAT_pg_cast:
+    case CAT_pg_language:
     case CAT_pg_namespace:
     case CAT_pg_extension:
     case CAT_pg_collation:
     case CAT_pg_statistic_ext:
     case CAT_pg_ts_dict:
+    case CAT_pg_ts_template:
     case CAT_pg_ts_config:
     case CAT_pg_publication:
     case CAT_pg_publication_rel:

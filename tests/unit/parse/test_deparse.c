@@ -236,7 +236,7 @@ static void queries(void **state)
         "rollback to s",
         "prepare transaction 'x'",
         "call f(1, a => 2)",
-        "create language x handler y",
+        "create access method m type index handler h",
     };
     for (size_t i = 0; i < ARRAY_LEN(sqls); i++) {
         expect_round_trip(*state, sqls[i]);

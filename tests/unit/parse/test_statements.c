@@ -221,7 +221,6 @@ static void unsupported_statements_name_the_feature(void **state)
 {
     static const char *const cases[][2] = {
         {"create conversion c for 'a' to 'b' from f", "CREATE CONVERSION"},
-        {"create language x handler y", "CREATE LANGUAGE"},
         {"create access method m type index handler h", "CREATE ACCESS METHOD"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
