@@ -48,7 +48,7 @@ static Status prepare(PlRun *run, const PlQuery *query, bool may_reuse, PlPrepar
     PlSite *site = run->sites[query->sql->number];
     const Status st = may_reuse && site != NULL ? recent_texts_get(run->s, &site->executed, out->text, out->using.types,
                                                                    out->using.n, &out->source)
-                                                : source_new(run->s, out->text, &out->source);
+                                                : source_for_one_run(run->s, out->text, &out->source);
     return pl_sql_ended(run, out->text, st);
 }
 

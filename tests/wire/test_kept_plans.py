@@ -425,6 +425,22 @@ def dynamic_sql_keeps_plans_that_suit_its_values():
     c.query("reset pg_stat_statements.track")
 
 
+def dynamic_sql_that_runs_once_is_planned_for_its_values():
+    c.query("""create function dynamic_plan(n int) returns setof int language plpgsql as $$
+        declare r record;
+        begin
+          for r in execute 'select id from note_parts where id = $1' using n loop return next r.id; end loop;
+        end $$;
+        load 'auto_explain'; set auto_explain.log_min_duration = 0; set auto_explain.log_nested_statements = on;
+        set auto_explain.log_level = notice""")
+    notices = []
+    c.on_notice = notices.append
+    result = c.query("select dynamic_plan(7)")[0]
+    c.on_notice, plans = None, str(notices)
+    c.query("reset auto_explain.log_min_duration")
+    assert result.rows == [[b"7"]] and "(id = 7)" in plans and "Append" not in plans, plans
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query("alter database postgres set pg_stat_statements.track_planning = on")
@@ -443,4 +459,5 @@ with server.Server(sys.argv[1]) as node:
             short_lists_become_parameters, a_partition_key_or_a_page_key_needs_no_custom_plan,
             a_generic_plan_over_many_partitions_waits_until_it_pays,
             a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many,
-            a_plan_follows_a_table_that_grows_within_one_statement, dynamic_sql_keeps_plans_that_suit_its_values)
+            a_plan_follows_a_table_that_grows_within_one_statement, dynamic_sql_keeps_plans_that_suit_its_values,
+            dynamic_sql_that_runs_once_is_planned_for_its_values)

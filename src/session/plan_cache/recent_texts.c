@@ -96,6 +96,15 @@ static void keep(Session *s, RecentText *t, Source *source, const ParamType *typ
     t->source = source_hold(source);
 }
 
+Status source_for_one_run(Session *s, Str text, Source **out_source)
+{
+    TRY(source_new(s, text, out_source));
+    for (uint32_t i = 0; i < (*out_source)->n; i++) {
+        (*out_source)->statements[i].is_dynamic = true;
+    }
+    return ST_OK;
+}
+
 Status recent_texts_get(Session *s, RecentTexts **io_recent, Str text, const ValueType *types, uint32_t n,
                         Source **out_source)
 {
@@ -106,12 +115,12 @@ Status recent_texts_get(Session *s, RecentTexts **io_recent, Str text, const Val
         *io_recent = mem_alloc0(&s->budget, sizeof **io_recent);
     }
     if (!may_keep || *io_recent == NULL) {
-        return source_new(s, text, out_source);
+        return source_for_one_run(s, text, out_source);
     }
     const uint64_t seed = n > 0 ? XXH3_64bits(described, n * sizeof *described) : 0;
     RecentText *t = find_or_note(s, *io_recent, XXH3_64bits_withSeed(text.p, text.len, seed));
     if (t == NULL) {
-        return source_new(s, text, out_source);
+        return source_for_one_run(s, text, out_source);
     }
     bool reuses = false;
     TRY(is_reusable(s, t, text, described, n, &reuses));

@@ -11,6 +11,9 @@
 
 typedef struct RecentTexts RecentTexts;
 
+/* Works like source_new, for a text that runs once. Its statements get no generic plan, only one for their values. */
+STATUS source_for_one_run(Session *s, Str text, Source **out_source);
+
 /*
  * Gets the source of `text`, whose parameters have the `n` given types, and holds it for the caller. *io_recent starts
  * as NULL. It may wait for the locks on the statement's tables. The statement must not be opened as a cursor.

@@ -1044,11 +1044,15 @@ Status plan_new_variant(Session *s, const Statement *st, const Plan *first, cons
     return ST_OK;
 }
 
-/* Returns whether the statement is being analysed for a client, and is of a kind whose plan can depend on its parameter values. */
+/*
+ * Returns whether the statement is being analysed for a client or is a routine's for one run, and is of a kind whose
+ * plan can depend on its parameter values.
+ */
 static bool may_plan_later(const Session *s, const Statement *st)
 {
-    return st->may_run_once && !st->analysed && s->own->frame->parent == NULL && st->tree->tag != AST_CALL_STMT &&
-           st->tree->tag != AST_INSERT_STMT;
+    const bool is_first_run =
+        st->is_dynamic ? !st->is_cursor : st->may_run_once && !st->analysed && s->own->frame->parent == NULL;
+    return is_first_run && st->tree->tag != AST_CALL_STMT && st->tree->tag != AST_INSERT_STMT;
 }
 
 Status statement_plan_again(Session *s, Statement *st)

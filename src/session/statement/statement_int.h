@@ -227,6 +227,7 @@ struct Statement {
     bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
     bool from_sql;
     bool is_cursor;        /* portals with names run it: its plans say where their rows stand */
+    bool is_dynamic;       /* a routine has built its text for one run, so it gets an outline too */
     bool may_run_once;     /* nothing suggests a second run, so its analysis makes only an outline (plan_complete) */
     bool wants_first_rows; /* of PlanSettings */
     bool takes_rows;       /* BindEnv.params_are_rows */
