@@ -6,6 +6,7 @@
  */
 #include "base/rng.h"
 #include "expr/expr_int.h"
+#include "types/binary_cast.h"
 #include "types/io_functions.h"
 #include "types/srf.h"
 #include "types/user_fn.h"
@@ -39,7 +40,7 @@ static uint16_t conversion_facts(const Expr *e)
         return 0;
     }
     Oid from = c->call.args[0].oid;
-    if (from == OID_MONEY && e->type.oid == OID_INT8) { /* A user's binary cast keeps the bits. */
+    if (binary_cast_keeps_bits(from, e->type.oid)) {
         return 0;
     }
     bool stable = !c->is_typmod && (io_is_stable(from, false) || io_is_stable(e->type.oid, true));

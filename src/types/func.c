@@ -6,6 +6,7 @@
 #include "base/shared_block.h"
 #include "base/try.h"
 #include "types/array/array.h"
+#include "types/binary_cast.h"
 #include "types/io.h"
 #include "types/json/json_cast.h"
 #include "types/json/sql_json.h"
@@ -363,7 +364,7 @@ static Status cast_without_row(const Registry *r, const ValueType *from, const V
         call->registry = r;
         return ST_OK;
     }
-    if (from->oid == OID_MONEY && to->oid == OID_INT8) { /* Only a user's cast WITHOUT FUNCTION leads here. */
+    if (binary_cast_keeps_bits(from->oid, to->oid)) { /* Only a user's cast WITHOUT FUNCTION leads here. */
         conversion(call, from, to, k_identity);
         return ST_OK;
     }

@@ -14,6 +14,7 @@
 #include "catalog/objects/record_domain.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/upgrade/operators.h"
+#include "types/binary_cast.h"
 #include "types/extensions/extension.h"
 
 static bool is_stored(const Coercer *c)
@@ -276,9 +277,9 @@ Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const Valu
     TRY(routine_find_cast(c, from, to, &cast));
     /* Stored text has a cast by a function as a call. So one that is written there is older than the user's. */
     const bool is_older = context == COERCE_EXPLICIT && is_stored(c) && b->rule_text != b->stored + 1;
-    if (is_older && from->oid == OID_MONEY && to->oid == OID_INT8) {
+    if (is_older && binary_cast_keeps_bits(from->oid, to->oid)) {
         /* A definition does not depend on the binary cast that it uses, which may have been dropped or replaced. */
-        static const CastRow BINARY = {.source = OID_MONEY, .target = OID_INT8, .context = 'e', .method = 'b'};
+        static const CastRow BINARY = {.target = OID_INT8, .context = 'e', .method = 'b'};
         *out_cast = &BINARY;
         return ST_OK;
     }
@@ -323,7 +324,7 @@ Status coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e,
         TRY(cast_by_function(c->param_arg, cast, e, modifier, context == COERCE_EXPLICIT, location, &e));
         return coerce_expr(c, e, to, context, form, location, out);
     }
-    if (cast->method == 'b' && e->type.oid == OID_MONEY) { /* The other binary casts are between kinds of text. */
+    if (cast->method == 'b' && binary_cast_keeps_bits(e->type.oid, to->oid)) { /* The others convert text. */
         return expr_cast(&c->b, e, to, EXPR_FORM_CAST_EXPLICIT, false, location, out);
     }
     TRY(type_category(e->type.oid) != 'S' ? expr_cast(&c->b, e, &text, form, true, location, &e) : ST_OK);

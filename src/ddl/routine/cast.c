@@ -5,6 +5,7 @@
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
 #include "ddl/routine/routine_ddl.h"
+#include "types/binary_cast.h"
 
 static Status invalid(Ddl *d, const char *message)
 {
@@ -103,12 +104,12 @@ static bool is_stored_as_text(const TypeRow *type)
 
 /*
  * Checks a cast WITHOUT FUNCTION. Kernels trust their arguments, so no cast may make an invalid value: a text is read by
- * the target's input function, and other bytes are kept only where both types accept all of them.
+ * the target's input function, and other bytes are kept only where the target accepts all of them.
  */
 static Status check_binary(Ddl *d, const ValueType *source, const ValueType *target)
 {
     const TypeRow *from = type_by_oid(source->oid), *to = type_by_oid(target->oid);
-    const bool is_amount = source->oid == OID_MONEY && target->oid == OID_INT8;
+    const bool keeps_bits = binary_cast_keeps_bits(source->oid, target->oid);
     TRY(session_must_be_superuser(d->s, "must be superuser to create a cast WITHOUT FUNCTION"));
     if (from->len != to->len || from->byval != to->byval || from->align != to->align) {
         return invalid(d, "source and target data types are not physically compatible");
@@ -125,7 +126,7 @@ static Status check_binary(Ddl *d, const ValueType *source, const ValueType *tar
     if (type_element(source->oid) != 0 || type_element(target->oid) != 0) {
         return invalid(d, "array data types are not binary-compatible");
     }
-    if (from != to && !(is_stored_as_text(from) && is_stored_as_text(to)) && !is_amount) {
+    if (from != to && !(is_stored_as_text(from) && is_stored_as_text(to)) && !keeps_bits) {
         return ddl_unsupported(d, -1, "a cast WITHOUT FUNCTION between these types");
     }
     return feature_require(d->v->catalog, FEATURE_SUPPORT_OBJECTS, "CREATE CAST WITHOUT FUNCTION", d->cx->err);
