@@ -47,6 +47,7 @@ prometheus prometheus-postgres-exporter
 application_packages='
 default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
 python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
+phpunit php-doctrine-dbal php-symfony-cache
 libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool
 libcurl3t64-gnutls|libcurl3-gnutls libevent-2.1-7t64|libevent-2.1-7 libopenipmi0t64|libopenipmi0 libssh2-1t64|libssh2-1
 libsnmp40t64|libsnmp40|libsnmp-dev

@@ -28,6 +28,9 @@ FOLDER = pathlib.Path(sys.argv[2]).resolve()
 DJANGO_DIFFERENCES = {
     "test_order_by_slice",  # expects rows with equal sort keys in the order that PostgreSQL's quicksort leaves
 }
+DOCTRINE_DIFFERENCES = {
+    "testListTableColumnsOidConflictWithNonTableObject",  # changes OIDs by UPDATE of the catalogs
+}
 RAILS_DIFFERENCES = {  # classes or single tests
     "test_pk_and_sequence_for_with_collision_pg_class_oid",  # inserts a row into pg_depend that stands for no DDL
 }
@@ -92,6 +95,20 @@ def rails_suite(scratch):
     source = upstream_source(FOLDER / "rails", "rails") / "activerecord"
     (ours, output), (theirs, _) = failures(), failures(HERE.parents[2] / "tools/oracle.sh")
     assert {group if group in RAILS_DIFFERENCES else test for group, test in ours - theirs} == RAILS_DIFFERENCES, output
+    return output.splitlines()[-1]
+
+
+def doctrine(_):
+    """The functional tests of Doctrine DBAL, without those that try to reach another host."""
+    def failures(*wrapper):
+        done = subprocess.run([*wrapper, "phpunit", "--no-configuration", "--do-not-cache-result", "--bootstrap",
+                               HERE / "doctrine.php", "--filter", "/^(?!.*(InvalidHost|ConnectionException))/",
+                               "tests/Functional"], cwd=source, text=True, check=False, capture_output=True)
+        assert re.search(r"^Tests: \d{3,}, Assertions: \d{4,}", done.stdout, re.MULTILINE), done.stdout + done.stderr
+        return set(re.findall(r"^\d+\) \S+::(\w+)", done.stdout, re.MULTILINE)), done.stdout
+    source = upstream_source(FOLDER / "doctrine", "php-doctrine-dbal")
+    (ours, output), (theirs, _) = failures(), failures(HERE.parents[2] / "tools/oracle.sh")
+    assert ours - theirs == DOCTRINE_DIFFERENCES, output
     return output.splitlines()[-1]
 
 
@@ -240,8 +257,8 @@ APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
     **{name: extension_suite(name) for name in ("pgtap", "pg_partman")},
     **{function.__name__: function for function in
-       (pgjdbc, rails, rails_suite, django, django_suite, sqlalchemy, pgmq, asyncpg, psycopg, mediawiki, zabbix,
-        bacula)}}
+       (pgjdbc, rails, rails_suite, doctrine, django, django_suite, sqlalchemy, pgmq, asyncpg, psycopg, mediawiki,
+        zabbix, bacula)}}
 
 
 def main():
