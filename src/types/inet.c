@@ -166,14 +166,22 @@ static bool parse_v6(Str s, Inet *out)
     return inet_pton(AF_INET6, text, out->address) == 1;
 }
 
-static Status host_bits(Error *err, const Inet *v, Str text)
+static bool has_host_bits(const Inet *v)
 {
     Inet network = *v;
     fill_host(&network, false);
-    if (memcmp(network.address, v->address, sizeof v->address) == 0) {
+    return memcmp(network.address, v->address, sizeof v->address) != 0;
+}
+
+/* `text` is the value's text form; its p is NULL for a binary value. */
+static Status host_bits(Error *err, const Inet *v, Str text)
+{
+    if (!has_host_bits(v)) {
         return ST_OK;
     }
-    Status st = err_set(err, ST_INVALID_TEXT_REPRESENTATION, "invalid cidr value: \"%.*s\"", (int)text.len, text.p);
+    Status st = text.p == NULL
+                    ? err_set(err, ST_INVALID_BINARY_REPRESENTATION, "invalid external \"cidr\" value")
+                    : err_set(err, ST_INVALID_TEXT_REPRESENTATION, "invalid cidr value: \"%.*s\"", (int)text.len, text.p);
     err_detail(err, "Value has bits set to right of mask.");
     return st;
 }
@@ -214,15 +222,17 @@ Status inet_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, StrView 
     if (bytes.len < 4) {
         return recv_size(fx->cx->err, bytes, 4);
     }
-    if ((p[0] != 2 && p[0] != 3) || p[3] != (p[0] == 2 ? 4 : 16) || p[1] > 8 * p[3]) {
-        return err_set(fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "invalid address in external \"%s\" value",
+    const unsigned size = p[0] == 2 ? 4 : 16;
+    const char *wrong = p[0] != 2 && p[0] != 3 ? "address family" : p[1] > 8 * size ? "bits" : p[3] != size ? "length" : NULL;
+    if (wrong != NULL) {
+        return err_set(fx->cx->err, ST_INVALID_BINARY_REPRESENTATION, "invalid %s in external \"%s\" value", wrong,
                        t->oid == OID_CIDR ? "cidr" : "inet");
     }
     TRY(recv_size(fx->cx->err, bytes, 4u + p[3]));
     v.family = p[0] == 2 ? 4 : 6;
     v.bits = p[1];
     memcpy(v.address, p + 4, p[3]);
-    Status st = t->oid == OID_CIDR ? host_bits(fx->cx->err, &v, (Str){"", 0}) : ST_OK;
+    Status st = t->oid == OID_CIDR ? host_bits(fx->cx->err, &v, (Str){0}) : ST_OK;
     return st != ST_OK || inet_view(&v, heap, out) ? st : ctx_nomem(fx->cx, sizeof v);
 }
 
