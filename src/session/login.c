@@ -126,14 +126,16 @@ static Status command_line_settings(Session *s, const char *text)
 
 static Status connect_settings(Session *s, const SessionOptions *o)
 {
+    const bool has_application = o->application_name != NULL && o->application_name[0] != '\0';
     for (uint32_t i = 0; i < o->n_settings; i++) {
         const char *name = o->settings[2 * i], *value = o->settings[2 * i + 1];
-        if (strcmp(name, "user") == 0 || strcmp(name, "database") == 0 || strcmp(name, "replication") == 0) {
+        if (strcmp(name, "user") == 0 || strcmp(name, "database") == 0 || strcmp(name, "replication") == 0 ||
+            (has_application && strcmp(name, "application_name") == 0)) {
             continue;
         }
         TRY(strcmp(name, "options") == 0 ? command_line_settings(s, value) : connect_setting(s, name, value));
     }
-    if (o->application_name != NULL && o->application_name[0] != '\0') {
+    if (has_application) {
         TRY(connect_setting(s, "application_name", o->application_name));
     }
     return ST_OK;

@@ -37,6 +37,13 @@ def login(s, **pairs):
     return answer.split(field)[1].split(b"\0")[0].decode()
 
 
+def a_long_application_name_is_shortened_with_a_notice():
+    notices = []
+    db = shared.connect(application_name="a" * 64, on_notice=notices.append)
+    db.query(f"set application_name = '{'b' * 63}'; set application_name = '{'c' * 64}'")
+    assert [(notice["C"], notice["M"].split('"')[3]) for notice in notices] == [("42622", c * 63) for c in "ac"]
+
+
 def start_up_values_are_checked():
     assert login(shared, application_name=b"B\xfcro\n") == "B?ro?"
     assert login(shared, options=b"-c application_name=\xc3\xa9" + b"x" * 100) == "??" + "x" * 61
@@ -108,4 +115,5 @@ def libpq_and_the_server_prepare_passwords_alike():
 
 with server.Server(PROGRAM, "--set", "log_format=json", "--set", b"cluster_name=B\xfcro") as shared:
     tap.run(start_up_values_are_checked, shown_texts_are_valid, the_shell_shows_bad_bytes, replication_is_a_boolean,
-            long_names_are_truncated, libpq_and_the_server_prepare_passwords_alike)
+            long_names_are_truncated, a_long_application_name_is_shortened_with_a_notice,
+            libpq_and_the_server_prepare_passwords_alike)

@@ -97,12 +97,22 @@ static Status check_tablespace(Session *s, Str name)
                          "invalid value for parameter \"default_tablespace\": \"%.*s\"", (int)name.len, name.p);
 }
 
+/* The check of the setting shortens the name. Text that is not UTF-8 cannot be quoted in a notice. */
+static void notify_long_name(Session *s, Str name)
+{
+    if (name.len > CAT_NAME_MAX && utf8_valid(name.p, name.len, NULL)) {
+        session_notice(s, "NOTICE", ST_NAME_TOO_LONG, NULL, "identifier \"%.*s\" will be truncated to \"%.*s\"",
+                       (int)name.len, name.p, (int)utf8_clip(name.p, name.len, CAT_NAME_MAX), name.p);
+    }
+}
+
 static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[CANONICAL_BYTES])
 {
     if (io_value->p == NULL) {
         return ST_OK;
     }
     switch (id) {
+    case SETTING_application_name: notify_long_name(s, *io_value); return ST_OK;
     case SETTING_as_of: return as_of_canonical(s, io_value, buf);
     case SETTING_default_text_search_config: return canonical_search_config(io_value, buf);
     case SETTING_TimeZone: return canonical_zone(s, io_value, buf);
