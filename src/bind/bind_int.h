@@ -272,6 +272,7 @@ typedef struct Binder {
     BIND_VEC(Oid) keys;         /* of `notes`: primary keys that determine columns which are not grouped by */
     BIND_VEC(BindField) fields; /* that the text to be stored reads */
     BIND_VEC(ValueType) params;
+    BIND_VEC(Oid) param_domains; /* see param_domains.h; it may be shorter than `params` */
     BIND_VEC(RecordShape) shapes;
     BIND_VEC(UnreadCte) unread;
     BIND_VEC(const BoundDomain *) domains; /* that values were checked against */

@@ -10,6 +10,7 @@
 #include "base/work.h"
 #include "bind/modify/modify_int.h"
 #include "bind/modify/settings_view.h"
+#include "bind/param_domains.h"
 #include "bind/routine/authors.h"
 #include "bind/range/row_security.h"
 #include "bind/routine/routine_int.h"
@@ -222,6 +223,26 @@ static Status param_type(void *arg, uint32_t number, Oid type, int32_t location)
     return ST_OK;
 }
 
+static Status extend_param_domains(Binder *b)
+{
+    while (b->param_domains.n < b->params.n) {
+        TRY(PUSH(b, &b->param_domains, 0));
+    }
+    return ST_OK;
+}
+
+/* Only the use that gives the parameter its type counts. */
+static Status param_domain(void *arg, uint32_t number, Oid domain)
+{
+    Binder *b = arg;
+    ASSERT(number >= 1 && number <= b->params.n);
+    if (b->params.v[number - 1].oid == OID_UNKNOWN) {
+        TRY(extend_param_domains(b));
+        b->param_domains.v[number - 1] = domain;
+    }
+    return ST_OK;
+}
+
 static Status no_param(void *arg, uint32_t number, Oid type, int32_t location)
 {
     (void)type;
@@ -307,6 +328,9 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     TRY(author_enter_statement(b));
     TRY(bind_rows(b, root, &rows));
     TRY(check_params(b));
+    if (b->param_domains.n > 0) {
+        TRY(extend_param_domains(b));
+    }
     TRY(bind_query_of(b, &frame, &rows, &q));
     *out = (LogicalStatement){
         .query = q, .params = b->params.v, .n_params = b->params.n, .read_only = !b->writes, .changes = b->changes};
@@ -339,13 +363,14 @@ static const BindEnv *lasting_env(Ctx *cx, const BindEnv *env)
     return arena_copy(cx->arena, &kept, sizeof kept);
 }
 
-static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalStatement **out)
+static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalStatement **out, const Oid **out_domains)
 {
     Binder b = {.cx = cx, .env = env, .next_range = 1, .inlines = true};
     b.c = bind_coercer(&b);
     b.stored = env->variables != NULL && env->variables->conflict == BIND_STORED_QUERY;
     b.c.params_are_literals = env->params_are_literals;
     b.c.param_type = param_type;
+    b.c.param_domain = param_domain;
     LogicalStatement *s = ARENA_NEW(cx->arena, LogicalStatement);
     Status st = s == NULL ? ctx_nomem(cx, sizeof *s) : GUARDED(cx, bind_root(&b, root, s));
     if (st != ST_OK) {
@@ -382,17 +407,26 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
         }
     }
     *out = s;
+    if (out_domains != NULL) {
+        *out_domains = b.param_domains.v;
+    }
     return ST_OK;
 }
 
 Status bind_statement(Ctx *cx, const BindEnv *env, AstNode *stmt, LogicalStatement **out)
 {
-    return bind_whole(cx, env, &(Root){.stmt = stmt}, out);
+    return bind_whole(cx, env, &(Root){.stmt = stmt}, out, NULL);
+}
+
+Status bind_statement_with_domains(Ctx *cx, const BindEnv *env, AstNode *stmt, LogicalStatement **out,
+                                   const Oid **out_domains)
+{
+    return bind_whole(cx, env, &(Root){.stmt = stmt}, out, out_domains);
 }
 
 Status bind_copy_from(Ctx *cx, const BindEnv *env, const AstCopyStmt *copy, LogicalStatement **out)
 {
-    return bind_whole(cx, env, &(Root){.copy = copy}, out);
+    return bind_whole(cx, env, &(Root){.copy = copy}, out, NULL);
 }
 
 void logical_release(const BindCatalog *catalog, LogicalStatement *s)

@@ -195,6 +195,12 @@ static Status param_to(const Coercer *c, const Expr *e, const ValueType *to, Coe
     return expr_cast(&c->b, param, to, form, context == COERCE_EXPLICIT, location, out);
 }
 
+static Status note_param_domain(const Coercer *c, const Expr *e, Oid domain)
+{
+    const bool is_untyped_param = e->type.oid == OID_UNKNOWN && e->kind == EXPR_PARAM;
+    return is_untyped_param && c->param_domain != NULL ? c->param_domain(c->param_arg, e->u.number, domain) : ST_OK;
+}
+
 /* ---- records ---- */
 
 /* A literal is checked as it is read; one that was stored (ENUM_BY_KEY) has been. */
@@ -288,6 +294,9 @@ static Status to_records(const Coercer *c, const Expr *e, const ValueType *to, C
         return ST_OK;
     }
     TRY(catalog_below_domains(c->b.cx, c->view, to->domain, &base.domain));
+    if (base.domain != to->domain) {
+        TRY(note_param_domain(c, e, to->domain));
+    }
     TRY(e->type.domain != base.domain ? leave_record_domain(c, &e) : ST_OK);
     TRY(to_composite(c, e, &base, context, form, location, out));
     return base.domain != to->domain ? c->domain(c->param_arg, *out, &made, form, location, out) : ST_OK;
@@ -303,6 +312,7 @@ static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, Co
         *out = e;
         return ST_OK;
     }
+    TRY(note_param_domain(c, e, to->domain));
     /* In PostgreSQL a parameter gets the domain as its type, whose input truncates no text. */
     if (e->type.oid == OID_UNKNOWN && e->kind == EXPR_PARAM && !c->params_are_literals && context == COERCE_EXPLICIT) {
         context = COERCE_ASSIGNMENT;

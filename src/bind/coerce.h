@@ -19,6 +19,8 @@ typedef struct Coercer {
     bool params_are_literals;  /* see BindEnv */
     /* The type of a parameter that has none yet is set by its first use; NULL: parameters have types. */
     Status (*param_type)(void *arg, uint32_t number, Oid type, int32_t location);
+    /* Is told, before param_type, that such a parameter is converted to a domain; NULL: parameters have types. */
+    Status (*param_domain)(void *arg, uint32_t number, Oid domain);
     /* A value of the base type as to->domain: checked. A record of the type: its fields are. */
     Status (*domain)(void *arg, const Expr *value, const ValueType *to, ExprForm form, int32_t location,
                      const Expr **out);

@@ -42,6 +42,10 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
         attributes[i] = cte->columns.v[i].id;
         TRY(bind_new_column(b, s, item, columns[i].name, &columns[i].id));
         names[i] = (RangeColumn){.name = columns[i].name};
+        if (!cte->is_working && !cte->recursive) { /* RowDescription names the origin, as through a subquery */
+            names[i].table = cte->columns.v[i].table;
+            names[i].attribute = cte->columns.v[i].attribute;
+        }
         TRY(expr_column(&b->c.b, columns[i].id, &columns[i].type, -1, &names[i].expr));
         names[i].unlisted = cte->is_working && i >= n - cte->n_added;
         TRY(names[i].unlisted ? PUSH(b, &s->carried, names[i].expr) : ST_OK);

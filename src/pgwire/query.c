@@ -13,6 +13,7 @@
 #include "pgwire/pgwire_int.h"
 #include "distributed/batch.h"
 #include "net/task.h"
+#include "session/statement/described.h"
 
 /* ---- what the session has to tell ---- */
 
@@ -479,6 +480,7 @@ static Status describe(Connection *c, const WireMsg *m)
     if (st != ST_OK) {
         return st;
     }
+    params = session_described_params(pg(c)->session, m->object.name.p);
     connection_sent(c, reply_parameter_description(&c->out, session_gate(pg(c)->session), params, n, &c->scratch->err));
     return describe_columns(c, columns, NULL);
 }

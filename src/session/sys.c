@@ -150,6 +150,7 @@ static Status file_settings(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const
 /* ---- pg_prepared_statements, pg_cursors ---- */
 
 typedef struct Telling {
+    const Session *session;
     Status (*fn)(void *fn_arg, const SysStatement *st);
     void *fn_arg;
 } Telling;
@@ -169,7 +170,7 @@ static Status tell_statement(void *arg, const Named *n)
     const SysStatement row = {.name = str_from(n->name),
                               .text = with_semicolon(st),
                               .prepared_us = prepared->prepared_us,
-                              .params = st->params,
+                              .params = statement_described_params(t->session, st),
                               .n_params = st->n_params,
                               .from_sql = st->from_sql,
                               .generic_plans = prepared->generic_plans,
@@ -179,7 +180,7 @@ static Status tell_statement(void *arg, const Named *n)
 
 static Status sys_statements(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysStatement *st), void *fn_arg)
 {
-    Telling t = {fn, fn_arg};
+    Telling t = {arg, fn, fn_arg};
     (void)cx;
     return names_each(&((Session *)arg)->own->statements.named, tell_statement, &t);
 }

@@ -97,6 +97,7 @@ wire_scripts = [
   'test_limit_switch',
   'test_plan_key',
   'test_prepared_again',
+  'test_describe',
   'test_thresholds',
   'test_application_features',
   'test_process',

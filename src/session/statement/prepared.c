@@ -3,8 +3,11 @@
  *
  * A Parse takes its statement from the text cache if it can. So several names may share a statement and its plans.
  */
+#include "session/statement/described.h"
+
 #include "session/core.h"
 #include "session/log/shown_text.h"
+#include "settings/compatibility.h"
 
 /* ---- names ---- */
 
@@ -127,6 +130,20 @@ Status session_parse(Session *s, const char *name, const char *text, size_t len,
         session_log_parse(s, name);
     }
     return session_leave_parsed(s, (Str){text, len}, st);
+}
+
+const Oid *statement_described_params(const Session *s, const Statement *st)
+{
+    return st->params_with_domains != NULL && setting_has_behavior(s->settings, BEHAVIOR_described_domains)
+               ? st->params_with_domains
+               : st->params;
+}
+
+const Oid *session_described_params(Session *s, const char *name)
+{
+    const Statement *st = statement_named(s, name);
+    ASSERT(st != NULL);
+    return statement_described_params(s, st);
 }
 
 Status session_describe_statement(Session *s, const char *name, const Oid **out_params, uint32_t *out_n_params,

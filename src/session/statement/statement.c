@@ -1,6 +1,7 @@
 /*
  * session/statement/statement.c: texts, their statements, and plans.
  */
+#include "bind/param_domains.h"
 #include "catalog/many_tables.h"
 #include "catalog/rights/loan.h"
 #include "session/access/restoring.h"
@@ -621,7 +622,7 @@ static bool obeys_policies(const Session *s)
     return !o->internal || o->refreshed != 0;
 }
 
-static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, LogicalStatement **out)
+static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, Plan *p)
 {
     static const Oid catalog_path[] = {OID_PG_CATALOG};
     const Oid *path = s->view.path;
@@ -631,8 +632,9 @@ static Status bind_tree(Session *s, const BindEnv *env, AstNode *tree, LogicalSt
         s->view.n_path = ARRAY_LEN(catalog_path);
     }
     const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
-    const Status st =
-        tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, env, copy, out) : bind_statement(&s->cx, env, tree, out);
+    const Status st = tree->tag == AST_COPY_STMT
+                          ? bind_copy_from(&s->cx, env, copy, &p->logical)
+                          : bind_statement_with_domains(&s->cx, env, tree, &p->logical, &p->param_domains);
     if (env->catalog_path) {
         s->view.path = path;
         s->view.n_path = n_path;
@@ -677,7 +679,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .rewrite = is_internal || tree->tag == AST_COPY_STMT ? NULL : rewrite,
                          .restores = authors_run_for_restore(s),
                          .variables = p->has_variables ? &frame->variables->names : NULL};
-    TRY(bind_tree(s, &env, tree, &p->logical));
+    TRY(bind_tree(s, &env, tree, p));
     p->has_rules = rewrite->has_rules;
     p->is_rewritten = rewrite->is_replaced || rewrite->n_steps > 0;
     p->written_catalog = rewrite->catalog;
@@ -699,6 +701,7 @@ static Plan *plan_for_now(Session *s)
     p->references = 1;
     plan_record_context(s, p);
     p->has_rules = p->is_rewritten = false;
+    p->param_domains = NULL;
     p->custom_nodes = 0;
     p->trials = (PlanTrials){0};
     return p;
@@ -1149,8 +1152,22 @@ Status columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const Logical
     return ST_OK;
 }
 
-static Status note_params(Session *s, Statement *st, const LogicalStatement *l)
+static Status note_param_domains(Session *s, Statement *st, const Oid *domains)
 {
+    Oid *types = ARENA_ARRAY(&st->source->arena, Oid, st->n_params);
+    if (types == NULL) {
+        return ctx_nomem(&s->cx, st->n_params * sizeof(Oid));
+    }
+    for (uint32_t i = 0; i < st->n_params; i++) {
+        types[i] = domains[i] != 0 ? domains[i] : st->params[i];
+    }
+    st->params_with_domains = types;
+    return ST_OK;
+}
+
+static Status note_params(Session *s, Statement *st, const Plan *p)
+{
+    const LogicalStatement *l = p->logical;
     Oid *params = ARENA_ARRAY(&st->source->arena, Oid, l->n_params);
     if (params == NULL) {
         return ctx_nomem(&s->cx, l->n_params * sizeof(Oid));
@@ -1160,16 +1177,17 @@ static Status note_params(Session *s, Statement *st, const LogicalStatement *l)
     }
     st->params = params;
     st->n_params = l->n_params;
-    return ST_OK;
+    return p->param_domains != NULL ? note_param_domains(s, st, p->param_domains) : ST_OK;
 }
 
 static Status analyse_planned(Session *s, Statement *st)
 {
     TRY(session_prepare(s));
     TRY(statement_refresh_plan(s, st));
-    TRY(note_params(s, st, st->plan->logical));
+    TRY(note_params(s, st, st->plan));
     const LogicalColumns *output = plan_columns(st->plan);
-    return output->n > 0 ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
+    const bool returns_rows = st->tree->tag == AST_SELECT_STMT || output->n > 0; /* a row may have no columns */
+    return returns_rows ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
 }
 
 static Status analyse_command(Session *s, Statement *st)
@@ -1187,7 +1205,7 @@ static Status analyse_command(Session *s, Statement *st)
         Plan *p;
         TRY(session_prepare(s));
         TRY(plan_new_unlocked(s, query, st->source->text, st->given, st->n_given, NULL, NULL, &p));
-        Status status = note_params(s, st, p->logical);
+        Status status = note_params(s, st, p);
         plan_drop(s, p);
         TRY(status);
     }

@@ -151,6 +151,7 @@ struct Plan {
     uint32_t references;
     uint32_t custom_nodes; /* of an outline: the nodes of the custom plans that have been made from it */
     LogicalStatement *logical;
+    const Oid *param_domains; /* of bind_statement_with_domains, if the plan was made from a tree; NULL = none */
     PhysicalPlan *physical; /* an outline, until a statement with parameters runs for the second time (plan_complete) */
     Plan *bound_by; /* of a custom plan: the plan that owns `logical`, which this one holds; NULL = it owns it */
     uint64_t pages; /* of its tables when it was made */
@@ -222,6 +223,8 @@ struct Statement {
     /* Of prepared ones, what the first analysis found: it must not change. */
     bool analysed;
     const Oid *params;
+    const Oid
+        *params_with_domains; /* the same with the domains from which types were inferred; NULL = there are none */
     uint32_t n_params;
     const LogicalColumns *columns; /* NULL: returns no rows */
     bool is_replanned;             /* `plan` is not the one of that analysis, so a new Parse might infer other types */
@@ -326,6 +329,9 @@ Plan *plan_keep(Plan *p);
 
 /* Returns the result columns of the plan's statement. */
 const LogicalColumns *plan_columns(const Plan *p);
+
+/* Returns the types of the parameters as Describe and pg_prepared_statements show them. */
+const Oid *statement_described_params(const Session *s, const Statement *st);
 
 /* Begins an execution of the plan. It reuses the plan's cached executor if it can, and otherwise builds a new one. */
 STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);

@@ -43,15 +43,12 @@ SUITE_DIFFERENCES = {
     "pg_partman": [],
     "asyncpg": [
         "test_unknown_type_text_fallback",  # needs a range of citext
-        "test_introspection_retries_after_cache_bust",  # ParameterDescription names the base type of a domain
     ],
     "psycopg": [
         r"^(input_and_output|column_descriptions): .*'_(positive|code)'",  # arrays of domains have the base type
-        r"^parameter_descriptions: .*, \['(positive|code)'",  # so have parameters
-        r"\('code', ('abcd'|'abc', 'long')",  # and so their cast to a domain cuts them, as it cuts a literal
+        r"\('code', ('abcd'|'abc', 'long')",  # a parameter's cast to a domain cuts it, as it cuts a literal
         r"json_build_array\(\$1\)",  # takes a parameter without a type
         r"^column_descriptions: ok - 'timestamptz\(7\)",  # no warning that the precision is reduced
-        "^column_descriptions: ok - 'with ",  # columns of a WITH query name no table
         "internal_query",  # CONTEXT has the statement instead
         "password_encryption = md5",  # there are no MD5 passwords
         r"\('decimal', ('-?inf', True|'binary')",  # PostgreSQL sends infinity with a meaningless scale of 32
