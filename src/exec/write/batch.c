@@ -182,6 +182,7 @@ void batch_renew(Batch *b)
     op_exprs_restart(&b->returning);
     b->n_done = 0;
     b->next = b->n;
+    b->knows_triggers = false;
 }
 
 void batch_end(Batch *b)
@@ -562,6 +563,17 @@ static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRo
     return write_entries(w, row, *out_tid);
 }
 
+/* A trigger function may be replaced between two runs of a statement, so each run asks once. */
+static STATUS ask_triggers(Batch *b)
+{
+    const Writer *w = b->writer;
+    if (!b->knows_triggers) {
+        TRY(w->env->triggers->reads_ctid(w->env->triggers->arg, w->rel, &b->always_moves));
+        b->knows_triggers = true;
+    }
+    return ST_OK;
+}
+
 /* *out_is_told: the row has gone to another shard, and all who care have heard of it. */
 static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid, bool *out_is_told)
 {
@@ -583,7 +595,11 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
         *out_is_told = true;
         return placed_relocate(b, i, tid, relocations, out_result, out_tid);
     }
-    if (s->keyed) {
+    if (UNLIKELY((w->after_events & TRIGGER_UPDATE) != 0)) {
+        TRY(ask_triggers(b));
+        moves = b->always_moves;
+    }
+    if (s->keyed && !moves) {
         TRY(key_changes(b, w->keyed, old, &moves));
     }
     if (!moves) {

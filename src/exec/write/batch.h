@@ -49,6 +49,8 @@ typedef struct Batch {
     bool reads_old; /* old rows are fetched */
     bool shows_old; /* and their columns shown in `row` */
     bool fires_before;
+    bool knows_triggers;        /* always_moves is set for this run of the statement */
+    bool always_moves;          /* a trigger tells the versions of a row apart by their ctid */
     bool leaves;                /* the one row of an UPDATE belongs into another partition now */
     bool skipped;               /* batch_change has answered TXN_ROW_OK, but a trigger has left the row as it was */
     struct BatchBefore *before; /* batch_before.c; NULL unless fires_before */

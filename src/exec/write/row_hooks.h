@@ -47,6 +47,8 @@ typedef struct ExecTriggers {
     Status (*before_row)(void *arg, const RowChange *change, Arena *arena, HeapValue *io_new_row, bool *out_skip);
     /* Queues the AFTER row triggers of a row that is written and in all indexes, and adds it to transition tables. */
     Status (*after_row)(void *arg, const RowChange *change);
+    /* Tells whether an AFTER UPDATE row trigger of the table may read the ctid of OLD or NEW. It runs no statement. */
+    Status (*reads_ctid)(void *arg, const CatRelation *rel, bool *out_reads);
     /*
      * Returns the rows of a transition table of the running trigger, or NULL if there are none. They are valid until
      * that trigger ends. *out_serial differs for each table of each call. Fails with 42P01 if the trigger has no table

@@ -31,6 +31,7 @@ void routines_init(Session *s)
     u64map_init(&s->own->routines.cached, &s->budget);
     u64map_init(&s->own->routines.is_protected, &s->budget);
     u64map_init(&s->own->routines.authors, &s->budget);
+    u64map_init(&s->own->routines.names_ctid, &s->budget);
 }
 
 void routines_forget(Session *s)
@@ -44,6 +45,7 @@ void routines_forget(Session *s)
     u64map_clear(cached);
     u64map_clear(&s->own->routines.is_protected);
     u64map_clear(&s->own->routines.authors);
+    u64map_clear(&s->own->routines.names_ctid);
 }
 
 void routines_done(Session *s)
@@ -52,6 +54,7 @@ void routines_done(Session *s)
     u64map_done(&s->own->routines.cached);
     u64map_done(&s->own->routines.is_protected);
     u64map_done(&s->own->routines.authors);
+    u64map_done(&s->own->routines.names_ctid);
 }
 
 void routines_forget_if_stale(Session *s)

@@ -11,6 +11,7 @@ typedef struct RoutineCache {
     U64Map cached;            /* by a hash of OID and actual types */
     U64Map is_protected;      /* by role (access/authors.h) */
     U64Map authors;           /* by object (access/authors.h) */
+    U64Map names_ctid;        /* by trigger function (trigger/after_trigger.c) */
     uint64_t generation;      /* session_generation when it was last emptied */
     bool is_stale;            /* it is to be emptied whatever the generation */
     uint64_t immutable_calls; /* counts the calls of immutable ones */

@@ -9,6 +9,7 @@
  * events (references_wait).
  */
 #include "session/core.h"
+#include "session/routine/routine_int.h"
 
 enum { NO_TARGET = -1 };
 
@@ -187,6 +188,58 @@ Status triggers_after_row(void *arg, const RowChange *change)
     const Status st = queue_row(s, change, target);
     arena_rewind(s->cx.arena, mark);
     return st;
+}
+
+/* Tells whether SQL text has a dot that is followed by ctid, in any case and with or without quotes. */
+static bool names_ctid(Str text)
+{
+    const Str name = STR_LIT("ctid");
+    for (size_t i = 0; i + name.len < text.len; i++) {
+        const size_t at = i + 1 + (text.p[i + 1] == '"');
+        if (text.p[i] == '.' && at + name.len <= text.len && str_eq_ascii_nocase((Str){text.p + at, name.len}, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* It reads the source and compiles nothing, because a function with errors must not fail before its trigger fires. */
+static Status function_names_ctid(Session *s, Oid function, bool *out_names)
+{
+    U64Map *known = &s->own->routines.names_ctid;
+    uint64_t names = false;
+    routines_forget_if_stale(s);
+    if (!u64map_get(known, function, &names)) {
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        const HeapValue key = cat_oid(function);
+        CatRow row;
+        TRY(cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row));
+        names = row.values != NULL && names_ctid(cat_get_str(&row.values[pg_proc_prosrc]));
+        arena_rewind(s->cx.arena, mark);
+        if (!u64map_put(known, function, names)) {
+            return ctx_nomem(&s->cx, sizeof names);
+        }
+    }
+    *out_names = names != 0;
+    return ST_OK;
+}
+
+Status triggers_read_ctid(void *arg, const CatRelation *rel, bool *out_reads)
+{
+    Session *s = arg;
+    bool reads = false;
+    for (const CatTrigger *t = rel->triggers; t < rel->triggers + rel->n_triggers && !reads; t++) {
+        if ((t->type & (TRIGGER_ROW | TRIGGER_BEFORE | TRIGGER_UPDATE)) != (TRIGGER_ROW | TRIGGER_UPDATE) ||
+            !trigger_fires(t->enabled, session_is_replica(s))) {
+            continue;
+        }
+        reads = t->when != NULL && names_ctid(str_from(t->when));
+        if (!reads) {
+            TRY(function_names_ctid(s, t->function, &reads));
+        }
+    }
+    *out_reads = reads;
+    return ST_OK;
 }
 
 Status triggers_after_statement(void *arg, const RowChange *change)

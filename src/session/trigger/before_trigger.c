@@ -287,6 +287,7 @@ void triggers_init(Session *s)
                               .after_statement = triggers_after_statement,
                               .before_row = before_row,
                               .after_row = triggers_after_row,
+                              .reads_ctid = triggers_read_ctid,
                               .transition_table = triggers_transition_table};
     t->targets.budget = &s->budget;
     u64map_init(&t->expressions, &s->budget);

@@ -79,6 +79,12 @@ STATUS trigger_invoke(Session *s, const CatTrigger *t, const TriggerRows *rows, 
  */
 Status triggers_after_row(void *arg, const RowChange *change);
 
+/*
+ * Tells whether the condition or the function of an AFTER UPDATE row trigger of the table names a ctid. It is a hook of
+ * the executor, and `arg` is the session.
+ */
+Status triggers_read_ctid(void *arg, const CatRelation *rel, bool *out_reads);
+
 /* Queues the table's AFTER STATEMENT triggers. It is a hook of the executor, and `arg` is the session. */
 Status triggers_after_statement(void *arg, const RowChange *change);
 
