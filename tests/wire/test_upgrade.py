@@ -266,6 +266,17 @@ def a_directory_of_format_6_gets_the_newer_statistics_from_analyze():
             assert rows(connection, newer) == [["t", "t"]]
 
 
+def an_upgrade_makes_checks_depend_on_their_columns():
+    counts = """SELECT count(*) > 0, count(*) FILTER (WHERE n <> cardinality(conkey))
+                FROM pg_constraint c, LATERAL (SELECT count(*) AS n FROM pg_depend WHERE classid = c.tableoid
+                    AND objid = c.oid AND refobjid = conrelid AND refobjsubid > 0 AND deptype = 'n') d
+                WHERE contype = 'c' AND conrelid <> 0"""
+    with unpacked("clean", release=FORMAT_6) as folder:
+        (folder / "clean").rename(folder / "data")
+        with Server(PROGRAM, "--set", "archive_directory=", data=folder, locale=None) as server:
+            assert rows(server.connect(), counts) == [["t", "0"]]
+
+
 def shared_dependencies(connection):
     return sorted(rows(connection, """SELECT refobjid::regrole, deptype, pg_describe_object(classid, objid, objsubid)
         FROM pg_shdepend WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"""))
@@ -351,6 +362,7 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         format_3_roles_replicate_under_the_firewall_until_they_learn_a_command,
         an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
         in_an_upgraded_directory_only_log_format_selects_postgresqls,
+        an_upgrade_makes_checks_depend_on_their_columns,
         an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions,
         format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
         format_6_passes_its_own_check)

@@ -535,6 +535,12 @@ static STATUS constraint_depends(Ctx *cx, CatView *v, Oid table, Oid oid, const 
     for (unsigned i = 0; st == ST_OK && i < c->n_keys; i++) {
         st = depend_add(cx, v, OID_CONSTRAINT_CLASS, oid, 0, OID_CLASS_CLASS, table, c->keys[i], 'a');
     }
+    for (unsigned i = 0; st == ST_OK && c->type == 'c' && i < c->n_keys; i++) { /* its expression reads them */
+        st = depend_add(cx, v, OID_CONSTRAINT_CLASS, oid, 0, OID_CLASS_CLASS, table, c->keys[i], 'n');
+    }
+    if (st == ST_OK && c->type == 'c' && c->n_keys == 0) {
+        st = depend_add(cx, v, OID_CONSTRAINT_CLASS, oid, 0, OID_CLASS_CLASS, table, 0, 'a');
+    }
     if (st == ST_OK && c->index != 0 && c->type != 'f') { /* the index goes with its constraint, and only so */
         st = forget_columns(cx, v, c->index);
         if (st == ST_OK) {

@@ -87,12 +87,52 @@ static Status set_frozen_xids(Ctx *cx, CatView *v)
     return cat_scan(cx, v, CAT_pg_class, set_frozen_xid_of, v);
 }
 
+/* Gives a table's check the rows of pg_depend that a new one gets. A table that is locked is left as it is. */
+static Status complete_check(void *view, Ctx *cx, const CatRow *constraint)
+{
+    CatView *v = view;
+    const CatAddress check = {cat_table_defs[CAT_pg_constraint].oid,
+                              cat_get_oid(&constraint->values[pg_constraint_oid]), 0};
+    const CatAddress table = {cat_table_defs[CAT_pg_class].oid,
+                              cat_get_oid(&constraint->values[pg_constraint_conrelid]), 0};
+    if (constraint->values[pg_constraint_contype].u8 != 'c' || table.oid == 0) {
+        return ST_OK;
+    }
+    const LockTag tag = lock_tag_table(v->database, table.oid);
+    const Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ACCESS_SHARE, LOCK_TRY, -1);
+    if (st != ST_OK) {
+        return st == ST_WOULD_BLOCK ? ST_OK : st;
+    }
+    CatDependency *on = NULL;
+    uint32_t n = 0, n_columns = 0;
+    TRY(catalog_dependencies(cx, v, check, &on, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        if (on[i].object.class_id == table.class_id && on[i].object.oid == table.oid) {
+            if (on[i].object.sub == 0 ? on[i].type == 'a' : on[i].type == 'n') {
+                return ST_OK; /* it has them */
+            }
+            if (on[i].object.sub != 0) {
+                on[n_columns++] = on[i];
+            }
+        }
+    }
+    for (uint32_t i = 0; i < n_columns; i++) {
+        TRY(catalog_depend(cx, v, check, on[i].object, 'n'));
+    }
+    return n_columns == 0 ? catalog_depend(cx, v, check, table, 'a') : ST_OK;
+}
+
+static Status complete_checks(Ctx *cx, CatView *v)
+{
+    return cat_scan(cx, v, CAT_pg_constraint, complete_check, v);
+}
+
 static const Step steps[] = {
     {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
     {4, "collations only on types that have them", whole_note_gathering, drop_needless_collations},
     {5, "rules and routine bodies are stored bound", NULL, set_frozen_xids},
     {6, "defaults of the earlier release, exact dependencies", NULL, NULL},
-    {7, "character classes of new databases", NULL, NULL},
+    {7, "character classes of new databases", NULL, complete_checks},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
