@@ -38,7 +38,6 @@ WHERE = {
     'pg_attribute': f't.attrelid not in {SKIPPED}',
     'pg_index': f't.indexrelid not in {SKIPPED}',
     'pg_depend': f't.objid not in {SKIPPED} and t.refobjid not in {SKIPPED}',
-    'pg_namespace': "t.nspname <> 'pg_toast'",
 }
 FIXED = {
     'pg_class': {'relpages': '0', 'reltuples': '-1', 'relallvisible': '0', 'reltoastrelid': '0', 'relfrozenxid': '3',

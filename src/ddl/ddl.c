@@ -12,6 +12,8 @@
 #include "catalog/upgrade/features.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+
+enum { OID_PG_TOAST = 99 };
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/in_use.h"
@@ -415,9 +417,9 @@ STATUS ddl_creation_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)
         }
         *out_schema = o.oid;
     }
-    if (*out_schema == OID_PG_CATALOG) {
-        Status st =
-            ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to create \"pg_catalog.%s\"", rv->name.p);
+    if (*out_schema == OID_PG_CATALOG || *out_schema == OID_PG_TOAST) {
+        Status st = ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to create \"%s.%s\"",
+                             *out_schema == OID_PG_TOAST ? "pg_toast" : "pg_catalog", rv->name.p);
         err_detail(d->cx->err, "System catalog modifications are currently disallowed.");
         return st;
     }
