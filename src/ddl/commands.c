@@ -18,6 +18,7 @@
 #include "ddl/routine/language.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/steps.h"
+#include "ddl/locale/conversion.h"
 #include "ddl/locale/text_search.h"
 
 /* ---- names that depend on clauses ---- */
@@ -93,6 +94,7 @@ static const char *define_name(const AstNode *tree)
     switch (((const AstDefineStmt *)tree)->kind) {
     case AST_OBJECT_AGGREGATE: return "CREATE AGGREGATE";
     case AST_OBJECT_COLLATION: return "CREATE COLLATION";
+    case AST_OBJECT_CONVERSION: return "CREATE CONVERSION";
     case AST_OBJECT_LANGUAGE: return "CREATE LANGUAGE";
     case AST_OBJECT_OPERATOR: return "CREATE OPERATOR";
     case AST_OBJECT_TYPE: return "CREATE TYPE";
@@ -107,6 +109,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
 {
     switch (q->kind) {
     case AST_OBJECT_AGGREGATE: return ddl_create_aggregate(d, q);
+    case AST_OBJECT_CONVERSION: return ddl_create_conversion(d, q);
     case AST_OBJECT_LANGUAGE: return ddl_create_language(d, q);
     case AST_OBJECT_OPERATOR: return ddl_create_operator(d, q);
     case AST_OBJECT_COLLATION: return ddl_create_collation(d, q);

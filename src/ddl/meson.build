@@ -40,6 +40,7 @@ ddl_sources = files(
   'index/records.c',
   'locale/collation.c',
   'locale/collation_define.c',
+  'locale/conversion.c',
   'locale/database_locale.c',
   'locale/text_search.c',
   'maintain/analyze.c',

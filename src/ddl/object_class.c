@@ -17,6 +17,7 @@
 #include "ddl/role/grant_parameter.h"
 #include "ddl/tablespace/tablespace.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/locale/conversion.h"
 #include "ddl/routine/language.h"
 #include "ddl/routine/named.h"
 

@@ -159,5 +159,3 @@ const ObjectClass SEARCH_PARSER_CLASS = {NAMED(3601, pg_ts_parser, prs, TSPARSER
 const ObjectClass SEARCH_TEMPLATE_CLASS = {NAMED(3764, pg_ts_template, tmpl, TSTEMPLATE),
                                            .schema = pg_ts_template_tmplnamespace, .must_own = must_be_superuser,
                                            .check_name = check_template_name};
-const ObjectClass CONVERSION_CLASS = {NAMED(2607, pg_conversion, con, CONVERSION), .schema = pg_conversion_connamespace,
-                                      .must_own = must_be_superuser};

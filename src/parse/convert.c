@@ -602,6 +602,26 @@ static Status conv_CreatePLangStmt(Conv *cv, const CreatePLangStmt *s, AstNode *
     return conv_str(cv, s->plname, &d->name.items[0]);
 }
 
+/* CREATE CONVERSION becomes an AstDefineStmt too. Its clauses are for, to, from and perhaps default, in this order. */
+static Status conv_CreateConversionStmt(Conv *cv, const CreateConversionStmt *s, AstNode **out)
+{
+    String source = {.type = T_String, .sval = s->for_encoding_name};
+    String target = {.type = T_String, .sval = s->to_encoding_name};
+    DefElem clauses[] = {{.type = T_DefElem, .defname = (char *)"for", .arg = (Node *)&source, .location = -1},
+                         {.type = T_DefElem, .defname = (char *)"to", .arg = (Node *)&target, .location = -1},
+                         {.type = T_DefElem, .defname = (char *)"from", .arg = (Node *)s->func_name, .location = -1},
+                         {.type = T_DefElem, .defname = (char *)"default", .location = -1}};
+    ListCell cells[ARRAY_LEN(clauses)];
+    for (size_t i = 0; i < ARRAY_LEN(clauses); i++) {
+        cells[i].ptr_value = &clauses[i];
+    }
+    const int n = (int)ARRAY_LEN(clauses) - !s->def;
+    List definition = {.type = T_List, .length = n, .max_length = n, .elements = cells};
+    const DefineStmt same = {
+        .type = T_DefineStmt, .kind = OBJECT_CONVERSION, .defnames = s->conversion_name, .definition = &definition};
+    return conv_DefineStmt(cv, &same, out);
+}
+
 /* Names a relation, or with `trigger` one of its triggers, as COMMENT does. */
 static Status conv_relation_name(Conv *cv, const RangeVar *relation, const List *trigger, AstNode **out)
 {
@@ -665,7 +685,6 @@ static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
-    case T_CreateConversionStmt: return "CREATE CONVERSION";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
     default: return NULL;
     }
@@ -709,6 +728,7 @@ static Status conv_node(Conv *cv, const Node *node, AstNode **out)
     case T_A_Star: return conv_A_Star(cv, (const A_Star *)node, out);
     case T_CreateForeignTableStmt: return conv_CreateForeignTableStmt(cv, (const CreateForeignTableStmt *)node, out);
     case T_CreatePLangStmt: return conv_CreatePLangStmt(cv, (const CreatePLangStmt *)node, out);
+    case T_CreateConversionStmt: return conv_CreateConversionStmt(cv, (const CreateConversionStmt *)node, out);
     case T_AlterObjectDependsStmt: return conv_AlterObjectDependsStmt(cv, (const AlterObjectDependsStmt *)node, out);
     case T_List: return conv_List(cv, (const List *)node, out);
     case T_Integer:

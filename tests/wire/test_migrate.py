@@ -297,10 +297,10 @@ def abort_leaves_the_source_as_it_was():
 
 def what_is_refused_is_listed_and_can_be_left_out():
     x = Move("create table t (id int primary key); insert into t values (1);"
-             "create conversion c for 'UTF8' to 'LATIN1' from utf8_to_iso8859_1;"
+             "create access method c type index handler bthandler;"
              "create table odd (g gtsvector); insert into odd values (null);"
              " alter table t owner to pg_monitor")
-    refused = {"CONVERSION public.c", "TABLE public.odd"}
+    refused = {"ACCESS METHOD c", "TABLE public.odd"}
     assert set(findings(x.run("check", ok=False))) == refused
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
         file.write("\n".join(dump(x.source, "--schema-only")).replace("pg_monitor", "unknown"))

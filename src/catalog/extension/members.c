@@ -23,6 +23,7 @@ static const MemberKind KINDS[] = {
     {CAT_pg_language, pg_language_oid_index, 0, pg_language_lanacl},
     {CAT_pg_cast, pg_cast_oid_index, 0, 0},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collnamespace, 0},
+    {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_connamespace, 0},
     {CAT_pg_ts_config, pg_ts_config_oid_index, pg_ts_config_cfgnamespace, 0},
     {CAT_pg_ts_dict, pg_ts_dict_oid_index, pg_ts_dict_dictnamespace, 0},
     {CAT_pg_ts_template, pg_ts_template_oid_index, pg_ts_template_tmplnamespace, 0},

@@ -74,6 +74,7 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
     case CAT_pg_namespace:
     case CAT_pg_extension:
     case CAT_pg_collation:
+    case CAT_pg_conversion:
     case CAT_pg_statistic_ext:
     case CAT_pg_ts_dict:
     case CAT_pg_ts_template:

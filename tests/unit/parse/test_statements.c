@@ -220,7 +220,7 @@ static void alter_and_drop_name_their_objects(void **state)
 static void unsupported_statements_name_the_feature(void **state)
 {
     static const char *const cases[][2] = {
-        {"create conversion c for 'a' to 'b' from f", "CREATE CONVERSION"},
+        {"create transform for t language l (to sql with function f)", "CREATE TRANSFORM"},
         {"create access method m type index handler h", "CREATE ACCESS METHOD"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
