@@ -20,7 +20,7 @@ static Status fail_row(Copy *c, const char *fmt, ...)
     va_start(ap, fmt);
     Status st = err_setv(&c->s->error, ST_BAD_COPY_FILE_FORMAT, fmt, ap);
     va_end(ap);
-    err_context(&c->s->error, "COPY %s, line %llu", c->table, (unsigned long long)c->in.lines.number);
+    copy_add_context(c, c->in.lines.number, NULL, NULL);
     return st;
 }
 
@@ -87,8 +87,7 @@ static Status read_tuple(Copy *c, const char *p)
         }
         Status st = type_recv(&fx, &c->columns[i].type, (Str){p, (size_t)len}, &v->heap, vec_at(v, rows->count));
         if (st != ST_OK) {
-            err_context(&c->s->error, "COPY %s, line %llu, column %s", c->table, (unsigned long long)c->in.lines.number,
-                        c->columns[i].name);
+            copy_add_context(c, c->in.lines.number, c->columns[i].name, NULL);
             return st;
         }
         p += len;

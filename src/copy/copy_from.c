@@ -4,40 +4,16 @@
  * Bytes are copied once, into a buffer that keeps them until their rows have been inserted, so that errors can show the line. Nothing is
  * allocated for a row but the bytes of long strings. The chunk is fed when it is full or its lines take much room, and at the end.
  */
-#include <stdio.h>
-
 #include "copy/copy_int.h"
 #include "exec/shard/route.h"
 #include "expr/failure.h"
 
-enum { PORTION_BYTES = 64 * 1024, SHOWN_BYTES = 100 };
-
-/* ---- contexts of errors ---- */
-
-/* At most 100 bytes of the data, as PostgreSQL shows. */
-static void add_context(Copy *c, uint64_t line, const char *column, const Str *data)
-{
-    unsigned long long number = line;
-    Error *err = &c->s->error;
-    char part[CAT_NAME_MAX + 16] = "";
-    if (column != NULL) {
-        (void)snprintf(part, sizeof part, ", column %s", column);
-    }
-    if (data == NULL) {
-        err_context(err, "COPY %s, line %llu%s", c->table, number, part);
-    } else if (data->p == NULL) {
-        err_context(err, "COPY %s, line %llu%s: null input", c->table, number, part);
-    } else {
-        size_t shown = data->len <= SHOWN_BYTES ? data->len : utf8_clip(data->p, data->len, SHOWN_BYTES);
-        err_context(err, "COPY %s, line %llu%s: \"%.*s%s\"", c->table, number, part, (int)shown, data->p,
-                    shown < data->len ? "..." : "");
-    }
-}
+enum { PORTION_BYTES = 64 * 1024 };
 
 static Status line_error(Copy *c, Str line, Status st)
 {
     if (st != ST_OK) {
-        add_context(c, c->in.lines.number, NULL, &line);
+        copy_add_context(c, c->in.lines.number, NULL, &line);
     }
     return st;
 }
@@ -63,7 +39,7 @@ static Status row_error(Copy *c, const char *lines, const CopyRowAt *row_at, uin
     if (row < n_rows) {
         const CopyRowAt *r = &row_at[row];
         Str line = {lines + r->at, r->len};
-        add_context(c, r->line, NULL, st == ST_UNIQUE_VIOLATION || copy_is_binary(c) ? NULL : &line);
+        copy_add_context(c, r->line, NULL, st == ST_UNIQUE_VIOLATION || copy_is_binary(c) ? NULL : &line);
     }
     return st;
 }
@@ -233,7 +209,7 @@ static Status match_header(Copy *c, Str line)
 static Status bytes_error(Copy *c, Status st)
 {
     copy_hint_bytes(c, st);
-    add_context(c, c->in.lines.number, NULL, NULL);
+    copy_add_context(c, c->in.lines.number, NULL, NULL);
     return st;
 }
 
@@ -245,7 +221,7 @@ static Status value_error(Copy *c, Str line, uint32_t column, Str text, bool may
         return row_skipped(c);
     }
     copy_hint_value(c, line, column, text);
-    add_context(c, c->in.lines.number, c->columns[column].name, &text);
+    copy_add_context(c, c->in.lines.number, c->columns[column].name, &text);
     return st;
 }
 

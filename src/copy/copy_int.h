@@ -8,6 +8,7 @@
  *   copy_value.c    fields become values
  *   copy_line.c     where lines end, and their fields: text and CSV
  *   copy_skip.c     ON_ERROR ignore: rows that are left out
+ *   copy_context.c  the line of the input in the CONTEXT of an error
  *   copy_hint.c     hints and warnings that name why a file does not load as meant
  *   copy_reroute.c  partitions of a dump that had another order of text
  *   copy_file.c     the rows of a file without an INSERT, for file_fdw
@@ -276,6 +277,11 @@ void copy_skip_report(Copy *c); /* at the end of the data */
  * that.
  */
 STATUS copy_reroute(Session *s, const AstCopyStmt *q, const CatRelation *rel, AstNode **io_tree);
+
+/* ---- copy_context.c ---- */
+
+/* Appends the place in the input to the CONTEXT of the session's error. `column` and `data` may be NULL. */
+void copy_add_context(Copy *c, uint64_t line, const char *column, const Str *data);
 
 /* ---- copy_hint.c: none of these changes a result ---- */
 

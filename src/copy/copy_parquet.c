@@ -4,8 +4,6 @@
  * A file is read from its end, so one that the client sends waits in a temporary file until it is whole. A vector that
  * has the type of its column is inserted as it is. Other values go through their text, so a column takes what it takes from CSV.
  */
-#include <inttypes.h>
-
 #include "copy/copy_int.h"
 #include "sources/sources.h"
 #include "types/json/json.h"
@@ -169,8 +167,7 @@ static Status convert_column(Load *l, const Chunk *chunk, uint32_t i)
         const Status st = vec_is_null(from, row) ? copy_read_value(&l->fx, column, (Str){0}, to, row)
                                                  : convert_value(l, type, vec_at(from, row), column, to, row);
         if (st != ST_OK) {
-            err_context(l->fx.cx->err, "COPY %s, line %" PRIu64 ", column %s", l->c->table, l->n_rows + row + 1,
-                        column->name);
+            copy_add_context(l->c, l->n_rows + row + 1, column->name, NULL);
             return st;
         }
     }

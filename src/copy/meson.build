@@ -2,6 +2,7 @@ copy_sources = files(
   'copy.c',
   'copy_ahead.c',
   'copy_binary.c',
+  'copy_context.c',
   'copy_file.c',
   'copy_from.c',
   'copy_hint.c',

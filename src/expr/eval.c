@@ -234,8 +234,9 @@ Status step_invoke(ExprState *s, uint32_t id, const FnCall *call, const Vector *
     Status st = fn_invoke(&s->fx, call, args, sel, n, out);
     if (UNLIKELY(st != ST_OK)) {
         s->error_has_effects |= expr_count_effects(s->cx) != n_effects;
-        /* Calls on constants run for row 0, whichever rows asked. */
-        s->error_row = all_constant(args, nargs) ? sel_row(sel, 0) : s->fx.error_row;
+        /* Calls on constants run for row 0, whichever rows asked, unless they are volatile. */
+        const bool is_volatile = call->fn != NULL && call->fn->volatility == 'v';
+        s->error_row = !is_volatile && all_constant(args, nargs) ? sel_row(sel, 0) : s->fx.error_row;
     }
     return st;
 }

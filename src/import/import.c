@@ -168,7 +168,11 @@ static uint64_t parse_context(const Import *im, const char *context, Str *out_co
     const char *p = context != NULL ? strstr(context, "COPY ") : NULL;
     size_t name_len = strlen(im->table->name);
     char *end;
-    if (p == NULL || strncmp(p + 5, im->table->name, name_len) != 0 || strncmp(p + 5 + name_len, ", line ", 7) != 0) {
+    while (p != NULL &&
+           (strncmp(p + 5, im->table->name, name_len) != 0 || strncmp(p + 5 + name_len, ", line ", 7) != 0)) {
+        p = strstr(p + 5, "COPY "); /* The lines of a trigger or of JSON input come first. */
+    }
+    if (p == NULL) {
         return 0;
     }
     uint64_t row = strtoull(p + 5 + name_len + 7, &end, 10);

@@ -184,6 +184,42 @@ def options_that_cannot_work_are_refused():
             assert e.sqlstate == sqlstate, (statement, e)
 
 
+def an_error_ends_its_context_with_the_line():
+    db.query("""CREATE FUNCTION not_3(i int) RETURNS int LANGUAGE plpgsql AS
+                    'BEGIN IF i = 3 THEN RAISE ''three''; END IF; RETURN i; END';
+                CREATE FUNCTION check_row() RETURNS trigger LANGUAGE plpgsql AS
+                    'BEGIN PERFORM not_3(NEW.i); RETURN NEW; END';
+                CREATE TABLE early (i int); CREATE TABLE late (i int); CREATE SEQUENCE two MAXVALUE 2;
+                CREATE TABLE numbered (i int, n int DEFAULT nextval('two'));
+                CREATE TRIGGER c BEFORE INSERT ON early FOR EACH ROW EXECUTE FUNCTION check_row();
+                CREATE VIEW shown AS TABLE early;
+                CREATE TRIGGER c INSTEAD OF INSERT ON shown FOR EACH ROW EXECUTE FUNCTION check_row();
+                CREATE TRIGGER c AFTER INSERT ON late FOR EACH ROW EXECUTE FUNCTION check_row()""")
+
+    def copy_lines(table):
+        try:
+            db.query(f"COPY {table} (i) FROM STDIN", b"1\n2\n3\n4\n")
+        except PgError as e:
+            return [line for line in e.fields["W"].split("\n") if line.startswith("COPY")]
+        raise AssertionError(table)
+
+    assert copy_lines("early") == ['COPY early, line 3: "3"']
+    assert copy_lines("numbered") == ['COPY numbered, line 3: "3"']
+    assert copy_lines("shown") == ['COPY shown, line 3: "3"']
+    assert copy_lines("late") == []
+    assert Load("FORMAT text", "1\n{\n", "j jsonb").error["W"] == 'JSON data, line 1: {\nCOPY t, line 2, column j: "{"'
+    lines = Load("FORMAT text", "1\n2\n3\n", "i int CHECK (not_3(i) > 0)").error["W"].split("\n")
+    assert len(lines) == 2 and "not_3" in lines[0] and lines[1] == 'COPY t, line 3: "3"', lines
+
+
+def a_long_error_keeps_the_line():
+    columns = "i int CONSTRAINT positive CHECK (i > 0), " + ", ".join(f"c{i} text" for i in range(80))
+    rest = ("\t" + "é" * 40) * 80
+    error = Load("FORMAT text", f"1{rest}\n0{rest}\n", columns).error
+    assert error["W"].startswith('COPY t, line 2: "0') and error["D"].startswith("Failing row"), error
+    assert (error["C"], error["t"], error["n"]) == ("23514", "t", "positive"), error
+
+
 with Server(sys.argv[1]) as server:
     db = server.connect()
     tap.run(an_error_names_its_cause, an_error_without_a_likely_cause_has_no_hint,
@@ -191,4 +227,5 @@ with Server(sys.argv[1]) as server:
             on_error_ignore_leaves_out_rows_with_bad_values,
             on_error_ignore_covers_domains_but_not_constraints_or_the_format, on_error_ignore_over_many_chunks,
             a_marker_stands_for_the_default, a_star_forces_all_columns, a_materialized_view_and_a_merge_are_copied_out,
-            options_that_cannot_work_are_refused, a_view_counts_the_rows_that_its_trigger_skips)
+            options_that_cannot_work_are_refused, a_view_counts_the_rows_that_its_trigger_skips,
+            an_error_ends_its_context_with_the_line, a_long_error_keeps_the_line)

@@ -5,7 +5,7 @@
  * NULL is counted, checked against the CHECK OPTION of the views above, and shown to RETURNING. COPY counts all rows, as PostgreSQL's does.
  */
 #include "base/try.h"
-#include "exec/write/batch.h"
+#include "exec/write/modify.h"
 
 enum { STRINGS_BYTES = 1024 };
 
@@ -276,6 +276,12 @@ static Status instead_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     s->in = NULL;
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
     return hooked && op->ended[0] ? write_statement_ends(op) : ST_OK;
+}
+
+uint64_t instead_row_fed(const Op *op)
+{
+    const Instead *s = op->state;
+    return s->in != NULL ? s->number : UINT64_MAX;
 }
 
 const OpClass op_instead = {

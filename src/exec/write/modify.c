@@ -326,6 +326,9 @@ uint64_t exec_row_fed(const Exec *e, uint64_t n)
     if (e->root->class == &op_route) {
         return routing_row_fed(e->root);
     }
+    if (e->root->class == &op_instead) {
+        return instead_row_fed(e->root);
+    }
     const Modify *m = e->root->state;
     if (e->root->class != &op_modify || m->in == NULL || n >= chunk_rows(m->in)) {
         return UINT64_MAX;

@@ -43,6 +43,9 @@ void conflict_end(Modify *m);
  */
 STATUS conflict_insert(Modify *m, uint32_t i, bool *out_own_way);
 
+/* instead.c: implements exec_row_fed for a view with INSTEAD OF triggers. */
+uint64_t instead_row_fed(const Op *op);
+
 /* Counts rows when the statement's own INSERT, UPDATE or DELETE is at work, not one in a WITH query. */
 void modify_note_changed(Modify *m, uint32_t n);
 
