@@ -61,7 +61,7 @@ static const char *alter_function_name(const AstNode *tree)
 static const char *extension_contents_name(const AstNode *tree)
 {
     const AstAlterExtensionContentsStmt *q = (const AstAlterExtensionContentsStmt *)tree;
-    if (q->action == 1 || q->action == -1) {
+    if (q->action == AST_EXTENSION_ADD || q->action == AST_EXTENSION_DROP) {
         return "ALTER EXTENSION";
     }
     switch (q->kind) {

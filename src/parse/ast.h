@@ -274,6 +274,9 @@ enum {
     AST_CURSOR_FAST_PLAN = 0x100 /* PostgreSQL's grammar sets it always */
 };
 
+/* What an AstAlterExtensionContentsStmt does. ADD and DROP have the values of PostgreSQL's grammar. */
+enum { AST_EXTENSION_NO_DEPENDS = -2, AST_EXTENSION_DROP = -1, AST_EXTENSION_ADD = 1, AST_EXTENSION_DEPENDS = 2 };
+
 typedef enum AstOnCommit {
     AST_ONCOMMIT_NONE,
     AST_ONCOMMIT_PRESERVE_ROWS,

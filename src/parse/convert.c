@@ -641,12 +641,12 @@ static Status conv_relation_name(Conv *cv, const RangeVar *relation, const List 
     return ST_OK;
 }
 
-/* ALTER ... [NO] DEPENDS ON EXTENSION ties an object to an extension, as ADD and DROP do. Its action is 2, or -2. */
+/* ALTER ... [NO] DEPENDS ON EXTENSION ties an object to an extension, as ADD and DROP do. */
 static Status conv_AlterObjectDependsStmt(Conv *cv, const AlterObjectDependsStmt *s, AstNode **out)
 {
     const AlterExtensionContentsStmt same = {.type = T_AlterExtensionContentsStmt,
                                              .extname = s->extname->sval,
-                                             .action = s->remove ? -2 : 2,
+                                             .action = s->remove ? AST_EXTENSION_NO_DEPENDS : AST_EXTENSION_DEPENDS,
                                              .objtype = s->objectType,
                                              .object = s->relation == NULL ? s->object : NULL};
     TRY(conv_AlterExtensionContentsStmt(cv, &same, out));

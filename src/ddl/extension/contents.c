@@ -52,7 +52,7 @@ static Status alter_depends(Ddl *d, const AstAlterExtensionContentsStmt *q)
         TRY(object_row(d, &EXTENSION_CLASS, oid, &extension));
     }
     TRY(find_mark(d, object, oid, &mark));
-    if (q->action < 0) {
+    if (q->action == AST_EXTENSION_NO_DEPENDS) {
         return mark.values != NULL ? cat_delete(d->cx, d->v, CAT_pg_depend, &mark) : ST_OK;
     }
     return mark.values == NULL ? catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_EXTENSION, oid, 0}, 'x')
@@ -98,7 +98,7 @@ Status ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt 
     CatAddress object;
     CatRow extension;
     Oid owning = 0;
-    if (q->action == 2 || q->action == -2) {
+    if (q->action == AST_EXTENSION_DEPENDS || q->action == AST_EXTENSION_NO_DEPENDS) {
         return alter_depends(d, q);
     }
     TRY(feature_require(d->v->catalog, FEATURE_EXTENSION_SCRIPTS, "ALTER EXTENSION", d->cx->err));
@@ -113,7 +113,7 @@ Status ddl_alter_extension_contents(Ddl *d, const AstAlterExtensionContentsStmt 
     TRY(ddl_open_object(d, q->kind, q->object, &object));
     TRY(ddl_in_words(d, object, &words));
     TRY(catalog_extension_of(d->cx, d->v, object, &owning));
-    TRY((q->action > 0 ? add_member : drop_member)(d, &extension, object, owning, words));
+    TRY((q->action == AST_EXTENSION_ADD ? add_member : drop_member)(d, &extension, object, owning, words));
     /* This also writes the extension's row, by which the other groups learn that something has changed. */
     return catalog_set_configuration_table(d->cx, d->v, oid_of(&extension), object.oid, (Str){0});
 }
