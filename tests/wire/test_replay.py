@@ -262,6 +262,8 @@ def extended_messages_keep_their_meaning():
         exchange((b"d", b"1\t2\n"), (b"c", b""), sync)
         exchange(bind, execute, until=b"G")  # The server asks for the data before the Sync arrives.
         exchange(sync, (b"d", b"2\t3\n"), sync, (b"c", b""), sync)
+        exchange((b"Q", b"copy part from stdin\0"), (b"H", b""), until=b"G")
+        exchange((b"d", b"3\t4\n"), (b"c", b""))
         exchange(parse(b"insert into item default values returning code, made"), (b"D", b"S\0"), sync)
         row = exchange((b"B", bytes(6) + b"\0\1\0\1"), execute, sync)[b"D"]
         exchange(parse(b"update item set kind = 9 where code = $1 and made = $2"),
@@ -271,8 +273,8 @@ def extended_messages_keep_their_meaning():
             exchange(bind, execute, sync)
         c.close()
     assert counts(replay(recording.file, a, b)["answers"]) == {"equal": 2}
-    assert counts(replay(recording.file, a, b, "--allow-writes")["answers"]) == {"equal": 5, "generated": 1}
-    assert run(b, "select count(*) from item, part where kind = 9") == [(2,)]
+    assert counts(replay(recording.file, a, b, "--allow-writes")["answers"]) == {"equal": 6, "generated": 1}
+    assert run(b, "select count(*) from item, part where kind = 9") == [(3,)]
 
 
 def a_session_that_waits_for_a_lock_holds_up_no_other():

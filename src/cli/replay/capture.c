@@ -142,7 +142,10 @@ static void keep_message(WireCapture *c, ClientMessage m)
     c->last_types[0] = m.type;
 }
 
-/* The server ignores the rest of a COPY that has failed, and a Flush or Sync while it waits for the data of one. */
+/*
+ * The server ignores the rest of a COPY that has failed, and a Flush or Sync while it waits for the data of one. A
+ * Flush after a Query has no effect either, and would separate a COPY from its data.
+ */
 static bool is_ignored(const WireCapture *c, char type)
 {
     if (is_type_in(type, "dcf")) {
@@ -151,7 +154,7 @@ static bool is_ignored(const WireCapture *c, char type)
     if (type == 'S') {
         return c->is_copying && !c->has_failed && c->n_unanswered == 0 && is_type_in(c->last_types[0], "Ed");
     }
-    return type == 'H' ? c->is_copying : !is_type_in(type, "QPBDECF");
+    return type == 'H' ? c->is_copying || c->last_types[0] == 'Q' : !is_type_in(type, "QPBDECF");
 }
 
 static void take_from_client(WireCapture *c, ClientMessage m)
