@@ -123,6 +123,18 @@ def the_rest_of_a_statement_excuses_no_changed_value():
     assert replay(file, a, b, "--allow-writes", status=1)["answers"]["different"] == 1
 
 
+def reordered_rows_are_paired_by_their_uuids():
+    a, b = copies(2, "create table queue (id uuid, name text, made timestamptz)")
+    fill = "insert into queue select md5(i::text)::uuid, 'default', to_timestamp(i) from generate_series({}) i"
+    run(a, fill.format("1, 4"))
+    run(b, fill.format("4, 1, -1"))
+    file = record(a, "select *, now() from queue", "select id, now() from queue")
+    for options in ([], ["--allow-writes"]):
+        assert counts(replay(file, a, b, *options)["answers"]) == {"order": 2}
+    run(b, "update queue set made = to_timestamp(5 - extract(epoch from made))")
+    assert counts(replay(file, a, b, status=1)["answers"]) == {"order": 1, "different": 1}
+
+
 def exchange_all(c, *messages):
     for message in (*messages, (b"S", b"")):
         c._send(*message)
@@ -406,6 +418,7 @@ with ours:
         planted_faults_are_found,
         harmless_differences_hide_no_real_ones,
         the_rest_of_a_statement_excuses_no_changed_value,
+        reordered_rows_are_paired_by_their_uuids,
         read_only_sessions_keep_their_settings_and_free_their_statements,
         one_error_brings_no_others,
         types_of_users_have_other_oids_on_each_server,

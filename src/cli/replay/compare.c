@@ -181,6 +181,19 @@ static uint64_t hash_of_fixed_parts(const Comparison *c, ClientMessage row)
     return hash;
 }
 
+/* A UUID that both servers have identifies its row, even if the row's other fixed parts are not unique. */
+static uint64_t hash_of_fixed_parts_and_uuids(const Comparison *c, ClientMessage row)
+{
+    uint64_t hash = hash_of_fixed_parts(c, row);
+    for (uint32_t i = 0, n = begin_values(&row); i < n; i++) {
+        const Str value = next_value(&row);
+        if (column_at(c, i).type == OID_UUID && value.p != NULL) {
+            hash = key_of_pair(hash, key_of_bytes(value));
+        }
+    }
+    return hash;
+}
+
 /*
  * Removes from both results the pairs of rows that have the same `hash` and do not differ, and returns the worst
  * verdict of those pairs. The remaining rows keep their order.
@@ -227,8 +240,9 @@ static ReplayVerdict compare_as_sets(Comparison *c, const Result of[SIDES])
         }
     }
     (void)remove_matches(c, rest, hash_of_all);
+    const ReplayVerdict identified = remove_matches(c, rest, hash_of_fixed_parts_and_uuids);
     const ReplayVerdict matched = remove_matches(c, rest, hash_of_fixed_parts);
-    return verdict_max(matched, compare_in_order(c, rest));
+    return verdict_max(verdict_max(identified, matched), compare_in_order(c, rest));
 }
 
 /* ---- order and limits ---- */
@@ -346,7 +360,7 @@ static ReplayVerdict compare_rows(Comparison *c)
         return in_order;
     }
     const ReplayVerdict as_sets = compare_as_sets(c, c->of);
-    if (in_order != ANSWER_DIFFERENT && as_sets != ANSWER_EQUAL) {
+    if (in_order != ANSWER_DIFFERENT && as_sets > ANSWER_TIME) {
         return in_order;
     }
     c->is_reordered = true;
