@@ -558,8 +558,7 @@ double cost_join_equality(const Planner *p, const Expr *left, double left_rows, 
 
 /* ---- < and > ---- */
 
-/* Numbers and times as they are; of others nothing but their order counts. */
-static bool as_number(const Planner *p, const ValueType *t, const void *v, double *out)
+bool facts_as_number(const Planner *p, const ValueType *t, const void *v, double *out)
 {
     Num n;
     uint32_t scratch[64];
@@ -647,7 +646,7 @@ static double between(const Planner *p, const ValueType *t, const void *low, con
 {
     const void *const all[] = {low, high, v};
     double x[3];
-    bool known = as_number(p, t, low, &x[0]) && as_number(p, t, high, &x[1]) && as_number(p, t, v, &x[2]);
+    bool known = facts_as_number(p, t, low, &x[0]) && facts_as_number(p, t, high, &x[1]) && facts_as_number(p, t, v, &x[2]);
     if (!known && !texts_as_numbers(t, all, x)) {
         return 0.5;
     }

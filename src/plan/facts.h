@@ -51,6 +51,9 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern); /* LIKE 
 /* The part of the rows of `key`'s table that lie between the least and the greatest value of `other`; 1 if that is not known. */
 double facts_overlap(const Planner *p, const Expr *key, const Expr *other);
 
+/* Converts a number or a time to a double, in its own unit. Returns false for a type of which only the order counts. */
+bool facts_as_number(const Planner *p, const ValueType *t, const void *v, double *out);
+
 /* Clears passes[i] where values[i], of the bound's column, fails the bound; false: that cannot be told. Not for a prefix. */
 bool facts_filter(const Planner *p, const ExprBound *bound, const ArrayView *values, bool *passes);
 

@@ -29,6 +29,7 @@ plan_sources = files(
   'estimate/contents.c',
   'estimate/elements.c',
   'estimate/indexed.c',
+  'estimate/width.c',
   'effects.c',
   'either.c',
   'equal_values.c',

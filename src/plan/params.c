@@ -117,6 +117,19 @@ static Status look_at_filter(void *arg, const Expr *e)
 }
 
 /*
+ * Returns whether `n` joins a costly scan by a range whose bounds have a parameter. With its value the range may turn
+ * out to be so narrow that look-ups in an index cost less (estimate/width.c).
+ */
+static bool joins_by_unknown_width(const Planner *p, const Physical *n)
+{
+    const PhysicalBand *band = n->kind == PHYSICAL_NESTED_LOOP ? n->u.join.band : NULL;
+    return band != NULL && band->has_high && band->has_low && band->ends.exprs[0]->hash == band->ends.exprs[1]->hash &&
+           band->bounds.exprs[0]->hash != band->bounds.exprs[1]->hash &&
+           ((band->bounds.exprs[0]->facts | band->bounds.exprs[1]->facts) & EXPR_HAS_PARAM) != 0 &&
+           n->right->cost.total > plan_threshold(p, WORTH_REPLAN_SEQ_SCAN);
+}
+
+/*
  * Searches the tree for a costly scan whose conditions would gain from known parameter values. Below a join even an
  * index bound matters, because the number of rows decides how they are joined.
  */
@@ -141,6 +154,7 @@ static Status look_at(Look *l, const Physical *n, bool joined)
         TRY(look_at(l, n->u.members->scans[i].node, joined));
         l->members = NULL;
     }
+    l->matters |= joins_by_unknown_width(l->p, n);
     joined |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
     TRY(look_at(l, n->left, joined));
     return look_at(l, n->right, joined);

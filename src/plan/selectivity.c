@@ -369,6 +369,7 @@ typedef enum RangeSide { SIDE_UPPER, SIDE_LOWER, SIDE_EQUAL, SIDE_NONE } RangeSi
 typedef struct Range {
     const Expr *subject;
     double sides[SIDE_NONE]; /* the least selectivity of each kind; 0 = none yet */
+    const Expr *bounds[SIDE_NONE]; /* what the subject is compared with there; NULL = a row */
 } Range;
 
 static RangeSide range_side(const Expr *e, const Expr **out_subject)
@@ -415,7 +416,13 @@ static double range_selectivity(const Planner *p, const Range *r, double rows)
     if (is_aggregate(p, r->subject)) { /* A range of counts or sums is rarely a narrow one. */
         return upper * lower;
     }
-    return cost_range(r->sides, facts_of(p, r->subject, rows, true).nulls);
+    const double s = cost_range(r->sides, facts_of(p, r->subject, rows, true).nulls);
+    const Expr *from = r->bounds[SIDE_LOWER], *to = r->bounds[SIDE_UPPER];
+    if (upper != SELECTIVITY_INEQUALITY || lower != SELECTIVITY_INEQUALITY || from == NULL || to == NULL) {
+        return s;
+    }
+    const double by_width = estimate_by_width(p, r->subject, from, to);
+    return by_width > 0 ? by_width : s;
 }
 
 /* Conditions are taken to be independent of each other, but for the comparisons of one thing with values. */
@@ -444,7 +451,11 @@ double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out,
             ranges[n++] = (Range){.subject = subject};
         }
         double *to = &ranges[k].sides[side];
-        *to = *to == 0 ? fmax(one, 1e-10) : fmin(*to, fmax(one, 1e-10));
+        if (*to == 0 || one < *to) {
+            const Expr *cond = conds->v[i];
+            *to = fmax(one, 1e-10);
+            ranges[k].bounds[side] = cond->kind == EXPR_CALL ? cond->args[cond->args[0] == subject] : NULL;
+        }
     }
     for (uint32_t k = 0; k < n; k++) {
         s *= range_selectivity(p, &ranges[k], rows);

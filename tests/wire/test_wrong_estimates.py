@@ -387,6 +387,43 @@ def many_rows_of_whole_partitions_are_not_sorted():
     assert sorted(rows_of(sql, f"{LOW}; {FILES}")) == sorted(rows_of(sql, "set local enable_hashagg = off"))
 
 
+def series_are_estimated_by_their_arguments():
+    for arguments in ("1, 70", "70, 1, -7", "0.5, 9.5, 0.25", "5, 1", "now() - interval '2 days', now(), '1 hour'",
+                      "timestamp '2020-01-01', '2020-01-31', '6 hours'",
+                      "current_date - 7, current_date + interval '12 hours', '1 day'"):
+        (scan,) = plan_of(f"select * from generate_series({arguments})")
+        assert scan["Plan Rows"] == max(1, scan["Actual Rows"]), arguments
+    for arguments in ("1, 5, 0", "1, 'infinity'::numeric", "1, (select 5)"):
+        assert b"rows=1000 " in rows_of(f"explain select * from generate_series({arguments})")[0][0], arguments
+
+
+def narrow_ranges_are_looked_up():
+    c.query("""create table tick as
+                 select timestamptz '2020-01-01' + i * interval '20 min' as at, date '1970-01-01' + i as day,
+                        (i / 4.0)::numeric(9, 2) as n from generate_series(1, 20000) i;
+               insert into tick values ('infinity', '9999-12-31', 9999999), (null, null, null);
+               create index on tick (at); create index on tick (day); create index on tick (n); analyze tick""")
+    hours = "generate_series(timestamptz '2020-03-01', '2020-03-11', '1 hour') d"
+    days = "(select date '1990-01-01' + i from generate_series(1, 240) i offset 0) s (d)"
+    numbers = "generate_series(1.0, 240.0) d"
+    sql = "select d, sum(n) from {} left join tick on {} group by d order by d"
+    for series, on in ((hours, "at >= d and at < d + interval '1 hour'"),
+                       (hours, "d >= at and d - interval '1 hour' < at"),
+                       (hours, "at between d - interval '10 min' and interval '1 hour' + d - interval '11 min'"),
+                       (days, "day >= d and day < d + 3"), (numbers, "n >= d and n < d + 0.75")):
+        (scan,) = (n for n in plan_of(sql.format(series, on)) if n.get("Relation Name") == "tick")
+        assert scan["Plan Rows"] == scan["Actual Rows"] == 3, (on, scan)
+        assert rows_of(sql.format(series, on)) == rows_of(sql.format(series, on), "set local enable_indexscan = off")
+    months = "generate_series(timestamptz '2020-01-01', '2020-09-01', '1 month') d"
+    assert "Index Scan" not in str(plan_of(sql.format(months, "at >= d and at < d + interval '3 months'")))
+    steps = "(select d, d + $1 as till from generate_series(timestamptz '2020-03-01', $2, $1) d limit 500) s"
+    c.query("prepare steps (interval, timestamptz) as " + sql.format(steps, "at >= d and at < till"))
+    for _ in range(8):
+        assert work_of(plan_of("execute steps ('1 hour', '2020-03-11')")) < 15000
+    for width, rows in (("'5 days'", 3), ("'-1 hour'", 0), ("null", 0)):
+        assert len(rows_of(f"execute steps ({width}, '2020-03-11')")) == rows, width
+
+
 with server.Server(sys.argv[1]) as s:
     c = s.connect()
     c.query(SCHEMA)
@@ -401,4 +438,5 @@ with server.Server(sys.argv[1]) as s:
             unique_keys_bound_the_estimates, filters_come_before_joins_that_multiply_rows,
             a_subquery_waits_for_a_join_that_filters, a_fallback_takes_the_filters_of_joins_above,
             repeated_scans_are_hashed_by_expressions, many_rows_of_whole_partitions_are_not_sorted,
-            a_merge_of_partitions_starts_over_for_each_outer_row)
+            a_merge_of_partitions_starts_over_for_each_outer_row, series_are_estimated_by_their_arguments,
+            narrow_ranges_are_looked_up)

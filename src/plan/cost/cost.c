@@ -5,6 +5,7 @@
 
 #include "bind/range/source.h"
 #include "os/thread.h"
+#include "plan/estimate/estimate.h"
 #include "plan/facts.h"
 #include "plan/foreign/foreign_int.h"
 #include "plan/joint.h"
@@ -193,15 +194,13 @@ bool cost_integer(const Expr *e, double *out)
 static double function_rows(const Planner *p, const PhysicalFunction *f)
 {
     const Expr *const *args = f->call->args;
-    double first, last;
     if (f->call->nargs == 1 && strcmp(f->fn.fn->name, "unnest") == 0 && type_element(args[0]->type.oid) != 0) {
         return facts_length(p, args[0]);
     }
-    if (f->call->nargs == 2 && strcmp(f->fn.fn->name, "generate_series") == 0 && cost_integer(args[0], &first) &&
-        cost_integer(args[1], &last)) {
-        return fmax(1, last - first + 1);
-    }
-    return f->fn.fn->rows;
+    const bool is_series =
+        f->call->nargs >= 2 && !(f->fn.fn->flags & FN_USER) && strcmp(f->fn.fn->name, "generate_series") == 0;
+    const double steps = is_series ? estimate_series(p, f->call) : -1;
+    return steps > 0 ? steps : f->fn.fn->rows;
 }
 
 /* The rows that a LIMIT or an OFFSET stands for. An unknown one is a tenth of the input. */

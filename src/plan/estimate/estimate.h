@@ -43,4 +43,15 @@ double estimate_array_member(const ContentTest *test);
 /* Estimates `subject @@ value` for a tsvector and a tsquery. */
 double estimate_text_search(const Planner *p, const ContentTest *test);
 
+/* ---- width.c ---- */
+
+/*
+ * Estimates the part of all rows whose `subject` lies between two bounds of unknown value. Returns a negative number
+ * unless the bounds differ by a known amount and the subject has a histogram of numbers or times.
+ */
+double estimate_by_width(const Planner *p, const Expr *subject, const Expr *lower, const Expr *upper);
+
+/* Estimates the rows of a call of generate_series. Returns a negative number if its arguments do not tell. */
+double estimate_series(const Planner *p, const Expr *call);
+
 #endif
