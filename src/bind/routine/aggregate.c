@@ -175,7 +175,9 @@ Status bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, cons
     TRY(stand_ins(&b, tried, n, call.args));
     TRY(routine_visible_functions(&b, name, false, &call.visible));
     TRY(overload_function(&b.c, name->items[name->count - 1].p, &call, &o));
-    if (o.fn == NULL || o.fn->kind != 'f' || o.fn->nargs != n || o.spread || (o.fn->flags & FN_RETSET) != 0) {
+    /* The kernel of a VARIADIC "any" function relies on what the binder does to the arguments of a call. */
+    if (o.fn == NULL || o.fn->kind != 'f' || o.fn->nargs != n || o.fn->variadic == OID_ANY ||
+        (o.fn->flags & FN_RETSET) != 0) {
         return bind_error(&b, -1, ST_DATATYPE_MISMATCH, "function %s cannot be a part of an aggregate",
                           name->items[name->count - 1].p);
     }
