@@ -441,6 +441,21 @@ def dynamic_sql_that_runs_once_is_planned_for_its_values():
     assert result.rows == [[b"7"]] and "(id = 7)" in plans and "Append" not in plans, plans
 
 
+def the_dynamic_sql_of_many_routines_takes_bounded_memory():
+    terms = " ".join(f"or at + {k} = length(body)" for k in range(100))
+    db = node.connect()
+    db.query("create table no_notes (like note);" + "".join(f"""
+        create function dynamic_{f}() returns void language plpgsql as $$ begin
+          for i in 0..15 loop execute 'select from no_notes where id = ' || i / 2 || ' {terms}'; end loop;
+        end $$;""" for f in range(80)))
+    used = "select used from rustdb_resources where name = 'memory_limit'"
+    before = number(used)
+    db.query(";".join(f"select dynamic_{f}()" for f in range(80)))
+    growth = number(used) - before
+    db.close()
+    assert growth < 96 << 20, growth  # Keeping all 640 texts takes over 500 MB.
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query("alter database postgres set pg_stat_statements.track_planning = on")
@@ -460,4 +475,4 @@ with server.Server(sys.argv[1]) as node:
             a_generic_plan_over_many_partitions_waits_until_it_pays,
             a_bound_on_a_rank_limits_a_large_sort, a_plan_for_few_rows_copes_with_many,
             a_plan_follows_a_table_that_grows_within_one_statement, dynamic_sql_keeps_plans_that_suit_its_values,
-            dynamic_sql_that_runs_once_is_planned_for_its_values)
+            dynamic_sql_that_runs_once_is_planned_for_its_values, the_dynamic_sql_of_many_routines_takes_bounded_memory)

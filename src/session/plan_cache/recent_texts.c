@@ -10,7 +10,7 @@
 #include "session/plan_cache/validation.h"
 #include "session/statement/direct.h"
 
-enum { TEXTS_MAX = 8, TEXT_BYTES_MAX = 8192, PARAMS_MAX = 64 };
+enum { TEXTS_MAX = 8, TEXT_BYTES_MAX = 8192, PARAMS_MAX = 64, PLAN_BYTES_MAX = 32 << 20 };
 
 /* What the binder takes from the type of a parameter. */
 typedef struct ParamType {
@@ -77,12 +77,22 @@ static Status is_reusable(Session *s, const RecentText *t, Str text, const Param
     return p != NULL && !p->has_folded_routine ? plan_lock_as_new(s, p, out_is) : ST_OK;
 }
 
+/*
+ * Parsed texts are not evicted as plans are, and a session may run thousands of routines. So a text is added only while
+ * memory is plentiful and the session's plans, which include those of the texts kept so far, take little of it.
+ */
+static bool has_room(Session *s)
+{
+    const size_t bytes = s->own->plan_cache.kept.bytes;
+    return bytes <= PLAN_BYTES_MAX && bytes <= kept_plans_share(s) && budget_surplus(&s->budget) > 0;
+}
+
 /* Without memory it keeps nothing. */
 static void keep(Session *s, RecentText *t, Source *source, const ParamType *types, uint32_t n)
 {
     const Statement *st = source_only_statement(source);
     ASSERT(t->source == NULL && t->types == NULL);
-    if (st == NULL || st->tree == NULL || !tree_is_planned(st->tree) || statement_names_a_time(st)) {
+    if (st == NULL || st->tree == NULL || !tree_is_planned(st->tree) || statement_names_a_time(st) || !has_room(s)) {
         return;
     }
     if (n > 0) {
