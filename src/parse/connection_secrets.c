@@ -144,13 +144,16 @@ static bool find_quoted_password(Str token, size_t at, Span *out_inside)
         *out_inside = (Span){0}; /* the value is empty */
         return true;
     }
+    if (begin < token.len && token.p[begin] == '%') {
+        return false; /* It may be a placeholder of format(), whose arguments follow. */
+    }
     for (at = begin; (at = skip_until(token, at, "'\"\\\n")) < token.len && token.p[at] != '\n';) {
         Str closing = quotes_at(token, at);
         const size_t next = at + closing.len;
         if (next == token.len && closing.len == opening.len + 1 && token.p[next - 1] == '\'') {
             closing.len--;
         }
-        if (str_eq(closing, opening) && (next == token.len || !is_in_word(token.p[next]))) {
+        if (str_eq(closing, opening) && (next == token.len || is_one_of(token.p[next], " \t\r\n;,/>)]}"))) {
             *out_inside = (Span){begin, at};
             return true;
         }

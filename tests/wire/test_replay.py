@@ -380,7 +380,9 @@ def statements_still_run_without_their_quoted_passwords():
         ('<field pwd=""/>', "kept-6")]
     # Where the value's end is in doubt, the rest of the statement is dropped.
     file = record(a, "select 'password=' || 'f secret'", "select 'password=''g' || ' secret'''",
-                  "select 'password='\n' secret'", """select 'password="h"i secret'""")
+                  "select 'password='\n' secret'", """select 'password="h"i secret'""",
+                  """select 'password="j"!secret'""", "select format('password=''%s'' host=k', 'secret')",
+                  "select 'select ''password='' || ''#secret'''")
     assert b"secret" not in file.read_bytes()
 
 
