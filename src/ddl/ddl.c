@@ -12,11 +12,11 @@
 #include "catalog/upgrade/features.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
-
-enum { OID_PG_TOAST = 99 };
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
 #include "session/in_use.h"
+
+enum { OID_PG_TOAST = 99 };
 
 /* ---- errors and texts ---- */
 
