@@ -21,6 +21,7 @@
 #include "session/replica/replica.h"
 #include "distributed/batch.h"
 #include "session/stats/metrics.h"
+#include "session/statement/described.h"
 #include "settings/settings.h"
 #include "storage/wal/lone_flush.h"
 
@@ -896,6 +897,13 @@ Status session_describe_statement(Session *s, const char *name, const Oid **out_
     *out_n = 0;
     *out = columns_of(word);
     return ST_OK;
+}
+
+/* No statement here has parameters. */
+const Oid *session_described_params(Session *s, const char *name)
+{
+    (void)s, (void)name;
+    return NULL;
 }
 
 Status session_portal(Session *s, const char *name, Portal **out)
