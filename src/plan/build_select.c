@@ -5,6 +5,7 @@
 
 #include "base/testing/code_paths.h"
 #include "bind/range/hierarchy.h"
+#include "expr/fold.h"
 #include "plan/build.h"
 #include "plan/carried_keys.h"
 #include "plan/foreign/foreign_int.h"
@@ -437,6 +438,43 @@ Status build_order_of(Planner *p, const Logical *l, PlanOrder *out)
     return ST_OK;
 }
 
+/* Returns whether the key is a CASE whose first condition is the same for all rows, as where a parameter chooses the order. */
+static bool is_chosen_key(const Expr *key)
+{
+    return key->kind == EXPR_CASE && expr_is_row_free(key->args[0]);
+}
+
+/*
+ * Replaces each chosen key with the arm that it takes, and leaves out those that become constant, so that an index can
+ * serve the order. Sets *out_awaits_params if a choice depends on a parameter whose value is not known.
+ */
+static Status decide_chosen_keys(Planner *p, PlanOrder *io, bool *out_awaits_params)
+{
+    PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, io->n);
+    const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, io->n);
+    uint32_t n = 0;
+    if (order == NULL || keys == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < io->n; i++) {
+        const Expr *key = io->keys[i], *arm = key;
+        if (is_chosen_key(key)) {
+            TRY(params_put(p, key, &arm));
+            TRY(expr_fold(&p->b, NULL, arm, &arm));
+            *out_awaits_params |= is_chosen_key(arm) && (arm->args[0]->facts & EXPR_HAS_PARAM) != 0;
+        }
+        if (arm == key || !expr_is_const(arm)) {
+            const bool sorts_alike = arm->type.oid == key->type.oid && arm->type.collation == key->type.collation;
+            order[n] = io->order[i];
+            keys[n++] = sorts_alike ? arm : key;
+        }
+    }
+    if (n > 0) {
+        *io = (PlanOrder){.keys = keys, .order = order, .n = n};
+    }
+    return ST_OK;
+}
+
 /* A sort with the conditions on its rows, and the request from above (or NULL). */
 typedef struct SortInput {
     const Rel *sort;
@@ -451,13 +489,19 @@ static Status build_sorted(Planner *p, const void *sort_input, EarlyStop *stop, 
     PlanOrder wanted = {0};
     Exprs conds = {0};
     TRY(plan_append(p, &conds, in->conds));
+    bool awaits_params = false;
     TRY(build_order_of(p, in->sort->l, &wanted));
+    /* Only below a LIMIT that asks for no order of its own does nothing above look for the keys as they were written. */
+    if (in->above != NULL && in->above->n == 0 && in->above->limit >= 0) {
+        TRY(decide_chosen_keys(p, &wanted, &awaits_params));
+    }
     /* The order of a subquery may be asked for once more. */
     wanted.limit = in->above != NULL && order_is_prefix(in->above, &wanted) ? in->above->limit : -1;
     wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
     wanted.stop = stop;
     const bool sorts_all = stop != NULL && stop->policy == EARLY_STOP_NEVER;
     TRY(build_rel(p, in->sort->left, conds, sorts_all ? NULL : &wanted, out));
+    p->plan->wants_params |= awaits_params && (*out)->cost.total > plan_threshold(p, WORTH_REPLAN_SEQ_SCAN);
     return order_complete(p, &wanted, out);
 }
 

@@ -221,6 +221,21 @@ def nulls_in_an_equal_column_do_not_hide_the_maximum():
         assert ids(sql) == [2000] and fetched(run_of(sql)) < 500, sql
 
 
+def an_order_that_a_parameter_chooses_uses_its_index():
+    c.query("""prepare chosen (text) as select id from post
+        order by case when $1 = 'score' then score end, case $1 when 'newest' then id end desc, id limit 2""")
+    for choice, expected in [("newest", [60000, 59999]), ("score", [97, 194]), ("oldest", [1, 2])] * 2:
+        sql = f"execute chosen ('{choice}')"
+        reads_all = any(n["Node Type"] == "Seq Scan" and n["Actual Loops"] > 0 for n in run_of(sql))
+        assert ids(sql) == expected and reads_all == (choice == "score"), (choice, run_of(sql))
+    one_for_each = "select distinct on (case when true then day end) id from post order by case when true then day end"
+    assert ids(f"{one_for_each}, id desc limit 2") == [499, 999]
+    assert len(ids("select id from post order by case when true then day end fetch first 1 row with ties")) == 499
+    collated = """select n from (values (1, 'a'), (2, 'B')) v(n, s)
+        order by case when true then s else s collate "en-x-icu" end limit 1"""
+    assert ids(collated) == [1]
+
+
 with server.Server(sys.argv[1]) as node:
     c = node.connect()
     c.query(SCHEMA)
@@ -230,4 +245,5 @@ with server.Server(sys.argv[1]) as node:
             each_rescan_chooses_again, side_effects_happen_once, only_the_returned_rows_are_locked,
             an_error_that_one_plan_avoids_is_not_raised, a_cancel_ends_both_plans, a_cached_executor_starts_afresh,
             an_equal_column_gives_the_order, a_table_without_an_index_for_the_order_is_sorted_before_its_joins,
-            a_sorted_table_whose_rows_find_few_partners_has_a_way_out, nulls_in_an_equal_column_do_not_hide_the_maximum)
+            a_sorted_table_whose_rows_find_few_partners_has_a_way_out, nulls_in_an_equal_column_do_not_hide_the_maximum,
+            an_order_that_a_parameter_chooses_uses_its_index)
