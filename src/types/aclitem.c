@@ -62,7 +62,7 @@ static Status read_privileges(Str *io_text, StrBuf *out_value)
     static const char letters[] = ACLITEM_LETTERS;
     uint32_t granted = 0, grantable = 0;
     while (io_text->len > 0 && io_text->p[0] != '/') {
-        const char *letter = memchr(letters, io_text->p[0], strlen(letters));
+        const char *letter = io_text->p[0] != '\0' ? strchr(letters, io_text->p[0]) : NULL;
         if (letter == NULL || !take_char(io_text, *letter)) {
             return ST_NOT_FOUND;
         }
