@@ -190,7 +190,14 @@ TRIALS = {
         "SELECT count(*) = 0 FROM {0}.singles", "ALTER TABLE {0}.singles ADD r {0}.single", "55000"),
     "CSTRING_CASTS": Trial(
         "CREATE VIEW {0}.parsed AS SELECT int4in('1') AS one", "SELECT one = 1 FROM {0}.parsed",
-        "CREATE VIEW {0}.converted AS SELECT int4in(current_schema::cstring)", "55000"),
+        "CREATE VIEW {0}.converted AS SELECT int4in(current_schema::cstring)", "55000", old_refusal="42846"),
+    "REWRITE_TRIGGERS": Trial(
+        "CREATE FUNCTION {0}.rewritten() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END'",
+        "SELECT to_regproc('{0}.rewritten') IS NOT NULL",
+        "CREATE EVENT TRIGGER rewrites_{0} ON table_rewrite EXECUTE FUNCTION {0}.rewritten()", "55000"),
+    "SUPPORT_OBJECTS": Trial(
+        "CREATE FUNCTION {0}.dependent() RETURNS bool RETURN true", "SELECT {0}.dependent()",
+        "ALTER FUNCTION {0}.dependent() DEPENDS ON EXTENSION plpgsql", "55000"),
     "HEALTH": Trial(
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),
