@@ -571,10 +571,21 @@ static Status conv_CreateForeignTableStmt(Conv *cv, const CreateForeignTableStmt
     return conv_list(cv, s->options, &d->options);
 }
 
+/* A node that is made here must be zeroed whole, since the test for unknown fields also reads its padding. */
+static void make_clause(const char *name, void *value, DefElem *out)
+{
+    memset(out, 0, sizeof *out);
+    out->type = T_DefElem;
+    out->defname = (char *)name;
+    out->arg = value;
+    out->location = -1;
+}
+
 /* Appends an AstDefElem to a list that has room for it. `function` may be NULL. */
 static Status add_language_clause(Conv *cv, const char *name, const List *function, AstList *io_list)
 {
-    const DefElem clause = {.type = T_DefElem, .defname = (char *)name, .arg = (Node *)function, .location = -1};
+    DefElem clause;
+    make_clause(name, (void *)function, &clause);
     return conv_DefElem(cv, &clause, &io_list->items[io_list->count++]);
 }
 
@@ -605,20 +616,28 @@ static Status conv_CreatePLangStmt(Conv *cv, const CreatePLangStmt *s, AstNode *
 /* CREATE CONVERSION becomes an AstDefineStmt too. Its clauses are for, to, from and perhaps default, in this order. */
 static Status conv_CreateConversionStmt(Conv *cv, const CreateConversionStmt *s, AstNode **out)
 {
-    String source = {.type = T_String, .sval = s->for_encoding_name};
-    String target = {.type = T_String, .sval = s->to_encoding_name};
-    DefElem clauses[] = {{.type = T_DefElem, .defname = (char *)"for", .arg = (Node *)&source, .location = -1},
-                         {.type = T_DefElem, .defname = (char *)"to", .arg = (Node *)&target, .location = -1},
-                         {.type = T_DefElem, .defname = (char *)"from", .arg = (Node *)s->func_name, .location = -1},
-                         {.type = T_DefElem, .defname = (char *)"default", .location = -1}};
+    String encodings[2];
+    DefElem clauses[4];
+    memset(encodings, 0, sizeof encodings);
+    encodings[0].type = encodings[1].type = T_String;
+    encodings[0].sval = s->for_encoding_name;
+    encodings[1].sval = s->to_encoding_name;
+    make_clause("for", &encodings[0], &clauses[0]);
+    make_clause("to", &encodings[1], &clauses[1]);
+    make_clause("from", s->func_name, &clauses[2]);
+    make_clause("default", NULL, &clauses[3]);
     ListCell cells[ARRAY_LEN(clauses)];
     for (size_t i = 0; i < ARRAY_LEN(clauses); i++) {
         cells[i].ptr_value = &clauses[i];
     }
     const int n = (int)ARRAY_LEN(clauses) - !s->def;
     List definition = {.type = T_List, .length = n, .max_length = n, .elements = cells};
-    const DefineStmt same = {
-        .type = T_DefineStmt, .kind = OBJECT_CONVERSION, .defnames = s->conversion_name, .definition = &definition};
+    DefineStmt same;
+    memset(&same, 0, sizeof same);
+    same.type = T_DefineStmt;
+    same.kind = OBJECT_CONVERSION;
+    same.defnames = s->conversion_name;
+    same.definition = &definition;
     return conv_DefineStmt(cv, &same, out);
 }
 
@@ -644,11 +663,13 @@ static Status conv_relation_name(Conv *cv, const RangeVar *relation, const List 
 /* ALTER ... [NO] DEPENDS ON EXTENSION ties an object to an extension, as ADD and DROP do. */
 static Status conv_AlterObjectDependsStmt(Conv *cv, const AlterObjectDependsStmt *s, AstNode **out)
 {
-    const AlterExtensionContentsStmt same = {.type = T_AlterExtensionContentsStmt,
-                                             .extname = s->extname->sval,
-                                             .action = s->remove ? AST_EXTENSION_NO_DEPENDS : AST_EXTENSION_DEPENDS,
-                                             .objtype = s->objectType,
-                                             .object = s->relation == NULL ? s->object : NULL};
+    AlterExtensionContentsStmt same;
+    memset(&same, 0, sizeof same);
+    same.type = T_AlterExtensionContentsStmt;
+    same.extname = s->extname->sval;
+    same.action = s->remove ? AST_EXTENSION_NO_DEPENDS : AST_EXTENSION_DEPENDS;
+    same.objtype = s->objectType;
+    same.object = s->relation == NULL ? s->object : NULL;
     TRY(conv_AlterExtensionContentsStmt(cv, &same, out));
     AstAlterExtensionContentsStmt *d = (AstAlterExtensionContentsStmt *)*out;
     return s->relation != NULL ? conv_relation_name(cv, s->relation, (const List *)s->object, &d->object) : ST_OK;
