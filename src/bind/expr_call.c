@@ -9,6 +9,7 @@
 #include "bind/routine/function_format.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/restore.h"
+#include "bind/routine/written_arguments.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
 #include "types/json/sql_json.h"
@@ -793,6 +794,7 @@ static Status call_with(Binder *b, Scope *s, AstFuncCall *e, CallArgs *call, con
 {
     Overload o;
     ValueType to = {0};
+    const bool has_written_all = e->args.count == call->n; /* `row.f` has not written its argument as one */
     const char *name = call_name(b, e);
     if (name == NULL) {
         return ctx_nomem(b->cx, 0);
@@ -834,6 +836,7 @@ static Status call_with(Binder *b, Scope *s, AstFuncCall *e, CallArgs *call, con
                         : e->format == AST_CALL_SQL_SYNTAX ? EXPR_FORM_SQL
                                                            : EXPR_FORM_FUNCTION;
         st = plain_call(b, s, form, call, &o, out);
+        st = st != ST_OK || !has_written_all ? st : routine_note_written_arguments(b, e, o.fn, out);
     } else {
         const Expr *args[OVERLOAD_ARGS_MAX];
         uint32_t n;

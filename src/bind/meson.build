@@ -55,6 +55,7 @@ bind_sources = files(
   'routine/restore.c',
   'routine/result.c',
   'routine/variable.c',
+  'routine/written_arguments.c',
   'rows_below.c',
   'scope.c',
   'scope_error.c',

@@ -42,6 +42,7 @@ typedef struct Naming {
     const CatRelation *rel;
     int16_t renamed; /* attribute that is to be called: */
     Str name;
+    bool is_compared; /* the text is only compared with another */
 } Naming;
 
 static Status column_name(void *arg, const Expr *column, StrBuf *out)
@@ -115,7 +116,8 @@ static Status put_expression(Naming *n, const Expr *e, bool pretty, StrBuf *out)
                              .row = put_row,
                              .attributes = n->v != NULL ? attributes_of : NULL,
                              .hooks = n->facts != NULL ? n->facts->names : NULL,
-                             .facts = n->facts};
+                             .facts = n->facts,
+                             .shows_defaults = n->is_compared};
     return expr_deparse(n->cx, e, &names, pretty, out);
 }
 
@@ -243,9 +245,9 @@ Status catalog_indexes_compute_alike(Ctx *cx, CatView *v, const CatRelation *tab
     ASSERT(a->computed != NULL && b->computed != NULL);
     strbuf_init(&of_a, cx->budget);
     strbuf_init(&of_b, cx->budget);
-    Status st = renamed_texts(cx, &(Naming){.cx = cx, .v = v, .rel = table_a}, a, &of_a, &of_a);
+    Status st = renamed_texts(cx, &(Naming){.cx = cx, .v = v, .rel = table_a, .is_compared = true}, a, &of_a, &of_a);
     if (st == ST_OK) {
-        st = renamed_texts(cx, &(Naming){.cx = cx, .v = v, .rel = table_b}, b, &of_b, &of_b);
+        st = renamed_texts(cx, &(Naming){.cx = cx, .v = v, .rel = table_b, .is_compared = true}, b, &of_b, &of_b);
     }
     *out = st == ST_OK && str_eq(strbuf_str(&of_a), strbuf_str(&of_b));
     strbuf_done(&of_a);

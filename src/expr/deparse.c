@@ -690,6 +690,32 @@ static Status put_routine_arguments(Deparse *d, const Expr *e, const UserFn *u)
     return ST_OK;
 }
 
+static Status put_written_arguments(Deparse *d, const Expr *e)
+{
+    const ExprWrittenArguments *written = e->u.call->written;
+    for (uint32_t i = 0; i < written->n; i++) {
+        strbuf_puts(d->out, i > 0 ? ", " : "");
+        if (written->names[i] != NULL) {
+            strbuf_put_ident(d->out, str_from(written->names[i]));
+            strbuf_puts(d->out, " => ");
+        }
+        TRY(put_value(d, e->args[written->places[i]], takes_base(e->u.call->call.fn)));
+    }
+    return ST_OK;
+}
+
+static Status put_arguments(Deparse *d, const Expr *e)
+{
+    const FnRow *fn = e->u.call->call.fn;
+    if (user_fn(fn) != NULL) {
+        return put_routine_arguments(d, e, user_fn(fn));
+    }
+    if (e->u.call->written != NULL && !d->names->shows_defaults) {
+        return put_written_arguments(d, e);
+    }
+    return put_list(d, e->args, e->nargs, takes_base(fn), e->op == EXPR_FORM_VARIADIC ? "VARIADIC " : "");
+}
+
 static Status put_json_operand(void *arg, const Expr *e)
 {
     return put(arg, e, true);
@@ -717,7 +743,7 @@ static Status put_call(Deparse *d, const Expr *e)
     }
     TRY(put_function_name(d, fn));
     strbuf_putc(d->out, '(');
-    Status st = user_fn(fn) != NULL ? put_routine_arguments(d, e, user_fn(fn)) : put_list(d, e->args, e->nargs, takes_base(fn), e->op == EXPR_FORM_VARIADIC ? "VARIADIC " : "");
+    const Status st = put_arguments(d, e);
     strbuf_putc(d->out, ')');
     return st;
 }

@@ -54,6 +54,7 @@ typedef struct ExprNames {
     /* The text must parse to this very tree: the parser would take - 1 for a constant, and join AND with an AND below it. */
     bool exact;
     bool hides_constants; /* they may be secrets, and are written as '***' */
+    bool shows_defaults;  /* all arguments of built-in functions, by position, so that equal calls have equal texts */
     bool escapes_backslashes; /* E'...' where a literal has one, so that standard_conforming_strings does not matter */
     ExprPlace place;
     int indent; /* of the line on which the text begins */

@@ -157,12 +157,20 @@ typedef enum ExprDerivation {
 
 typedef struct Expr Expr;
 
+/* The arguments of a built-in function as a call has written them, if it names some or leaves some to their defaults. */
+typedef struct ExprWrittenArguments {
+    uint32_t n;
+    const uint8_t *places;    /* [n] the index of each in Expr.args */
+    const char *const *names; /* [n] NULL for a positional one */
+} ExprWrittenArguments;
+
 typedef struct ExprCall {
     FnCall call;
-    Oid oper;         /* the operator it was written as (or is by meaning: NULLIF, ANY), 0 = none */
-    bool relabel;     /* a cast that leaves the bytes as they are */
-    bool is_typmod;   /* a cast to the same type that applies type.typmod */
-    bool is_explicit; /* of casts: strings are cut silently */
+    Oid oper;                            /* the operator it was written as (or is by meaning: NULLIF, ANY), 0 = none */
+    bool relabel;                        /* a cast that leaves the bytes as they are */
+    bool is_typmod;                      /* a cast to the same type that applies type.typmod */
+    bool is_explicit;                    /* of casts: strings are cut silently */
+    const ExprWrittenArguments *written; /* only for printing; NULL: all arguments, in order */
 } ExprCall;
 
 /* An aggregate or window call: the planner replaces it by the column that its operator computes. */

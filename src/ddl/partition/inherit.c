@@ -8,27 +8,27 @@
 #include "ddl/table/not_null.h"
 #include "parse/parse.h"
 
-static Status text_of_copy(Ddl *d, const CatRelation *table, const char *text, Str *out)
+static Status bind_copy(Ddl *d, const CatRelation *table, const char *text, BindDefinition *out)
 {
     BindEnv env = d->expressions;
-    BindDefinition def;
     AstNode *node = NULL;
     env.text = NULL;
     TRY(parse_expr(&parse_stored, d->cx, text, strlen(text), &node));
-    TRY(bind_definition(d->cx, &env, table, NULL, node, &def));
-    *out = def.text;
-    return ST_OK;
+    return bind_definition(d->cx, &env, table, NULL, node, out);
 }
 
 Status ddl_same_expression(Ddl *d, const CatRelation *table, const char *a, const char *b, bool *out)
 {
-    Str of_a = str_from(a), of_b = str_from(b);
-    if (!str_eq(of_a, of_b)) {
-        TRY(text_of_copy(d, table, a, &of_a));
-        TRY(text_of_copy(d, table, b, &of_b));
+    BindDefinition of_a, of_b;
+    if (strcmp(a, b) == 0) {
+        *out = true;
+        return ST_OK;
     }
-    *out = str_eq(of_a, of_b);
-    return ST_OK;
+    TRY(bind_copy(d, table, a, &of_a));
+    TRY(bind_copy(d, table, b, &of_b));
+    *out = str_eq(of_a.text, of_b.text);
+    /* The texts differ if only one of them has written an argument's default value. */
+    return *out ? ST_OK : expr_equal(of_a.expr, of_b.expr, d->cx->err, out);
 }
 
 static Status adopt_column(Ddl *d, const CatColumn *c, const CatRelation *child, bool is_partition)
