@@ -8,6 +8,7 @@
  * NULL, and otherwise the value, a string as its u32 length and its bytes. The table cannot be altered while it has
  * events (references_wait).
  */
+#include "parse/scan.h"
 #include "session/core.h"
 #include "session/routine/routine_int.h"
 
@@ -190,15 +191,17 @@ Status triggers_after_row(void *arg, const RowChange *change)
     return st;
 }
 
-/* Tells whether SQL text has a dot that is followed by ctid, in any case and with or without quotes. */
+/* Tells whether SQL text selects a field or column that is named ctid, outside its comments and strings. */
 static bool names_ctid(Str text)
 {
-    const Str name = STR_LIT("ctid");
-    for (size_t i = 0; i + name.len < text.len; i++) {
-        const size_t at = i + 1 + (text.p[i + 1] == '"');
-        if (text.p[i] == '.' && at + name.len <= text.len && str_eq_ascii_nocase((Str){text.p + at, name.len}, name)) {
+    Scanner scanner = scan_begin(text.p, text.len);
+    bool follows_dot = false;
+    for (ScanToken t = scan_next(&scanner); t.kind != SCAN_END && t.kind != SCAN_ERROR; t = scan_next(&scanner)) {
+        const Str word = {text.p + t.begin, t.len};
+        if (follows_dot && (str_eq_ascii_nocase(word, STR_LIT("ctid")) || str_eq(word, STR_LIT("\"ctid\"")))) {
             return true;
         }
+        follows_dot = str_eq(word, STR_LIT("."));
     }
     return false;
 }
