@@ -2,6 +2,7 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "access/btree/btree_fill.h"
+#include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/objects/collation.h"
@@ -515,47 +516,57 @@ static STATUS find_column_dependents(Load *l, CatDependency **out, uint32_t *out
     return ST_OK;
 }
 
-/* Foreign keys depend on the columns that they reference, so pg_depend leads to them. */
+static int by_dependent_oid(const void *a, const void *b, void *unused)
+{
+    const Oid x = ((const CatDependency *)a)->object.oid, y = ((const CatDependency *)b)->object.oid;
+    (void)unused;
+    return (x > y) - (x < y);
+}
+
+/* Adds a constraint to the table's references, of which there are at most `most`, if it is a foreign key to the table. */
+static STATUS add_reference(Load *l, Oid constraint, uint32_t most)
+{
+    CatRelation *rel = l->rel;
+    const HeapValue key = cat_oid(constraint);
+    CatRow row;
+    bool is_copy = false;
+    TRY(cat_find_one(l->cx, l->v, pg_constraint_oid_index, &key, 1, &row));
+    if (row.values == NULL || cat_get_oid(&row.values[pg_constraint_confrelid]) != rel->oid) {
+        return ST_OK;
+    }
+    TRY(catalog_is_partitions_copy(l->cx, l->v, row.values, &is_copy));
+    if (is_copy) {
+        return ST_OK;
+    }
+    TRY(check_count(l, rel->n_references + 1u, "foreign keys that reference it"));
+    if (rel->references == NULL) {
+        rel->references = ARENA_ARRAY(l->arena, CatReference, most);
+        if (rel->references == NULL) {
+            return ctx_nomem(l->cx, most * sizeof *rel->references);
+        }
+    }
+    rel->references[rel->n_references++] = (CatReference){constraint, cat_get_oid(&row.values[pg_constraint_conrelid])};
+    return ST_OK;
+}
+
+/*
+ * Foreign keys depend on the columns that they reference, so pg_depend leads to them. The oldest comes first, as
+ * PostgreSQL fires their triggers: what one of them cascades may be what the next looks for.
+ */
 static STATUS load_references(Load *l)
 {
     CatDependency *d;
     uint32_t n;
-    CatRelation *rel = l->rel;
-    Status st = find_column_dependents(l, &d, &n);
-    for (uint32_t i = 0; st == ST_OK && i < n; i++) {
-        CatRow row;
-        HeapValue key = cat_oid(d[i].object.oid);
-        bool known = d[i].object.class_id != OID_CONSTRAINT_CLASS || d[i].type != 'n';
-        for (unsigned k = 0; k < rel->n_references && !known; k++) {
-            known = rel->references[k].constraint == d[i].object.oid; /* one of several columns */
+    Oid previous = 0; /* A key of several columns has a dependency for each. */
+    TRY(find_column_dependents(l, &d, &n));
+    TRY(sort_array(l->cx, d, n, sizeof *d, by_dependent_oid, NULL));
+    for (uint32_t i = 0; i < n; i++) {
+        if (d[i].object.class_id == OID_CONSTRAINT_CLASS && d[i].type == 'n' && d[i].object.oid != previous) {
+            previous = d[i].object.oid;
+            TRY(add_reference(l, previous, n));
         }
-        if (known) {
-            continue;
-        }
-        st = cat_find_one(l->cx, l->v, pg_constraint_oid_index, &key, 1, &row);
-        if (st != ST_OK || row.values == NULL || cat_get_oid(&row.values[pg_constraint_confrelid]) != rel->oid) {
-            continue;
-        }
-        bool is_copy = false;
-        st = catalog_is_partitions_copy(l->cx, l->v, row.values, &is_copy);
-        if (st != ST_OK || is_copy) {
-            continue;
-        }
-        TRY(check_count(l, rel->n_references + 1u, "foreign keys that reference it"));
-        if (rel->references == NULL) {
-            rel->references = ARENA_ARRAY(l->arena, CatReference, n);
-            if (rel->references == NULL) {
-                return ctx_nomem(l->cx, n * sizeof *rel->references);
-            }
-        }
-        /* Oldest first, as PostgreSQL fires their triggers: what one of them cascades may be what the next looks for. */
-        uint16_t at = rel->n_references++;
-        for (; at > 0 && rel->references[at - 1].constraint > d[i].object.oid; at--) {
-            rel->references[at] = rel->references[at - 1];
-        }
-        rel->references[at] = (CatReference){d[i].object.oid, cat_get_oid(&row.values[pg_constraint_conrelid])};
     }
-    return st;
+    return ST_OK;
 }
 
 static STATUS load_constraints(Load *l)

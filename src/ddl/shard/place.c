@@ -190,18 +190,6 @@ Status ddl_check_placed_schema(Ddl *d, const CatRelation *rel)
     return ddl_check_placement(d, rel->oid);
 }
 
-Status ddl_check_placed_foreign_key(Ddl *d, Oid table, Oid constraint)
-{
-    const CatRelation *rel = NULL;
-    TRY(ddl_again(d, table, &rel));
-    uint32_t i = 0;
-    while (i < rel->n_constraints && rel->constraints[i].oid != constraint) {
-        i++;
-    }
-    ASSERT(i < rel->n_constraints);
-    return placement_check_foreign_key(d->cx, d->v, rel, &rel->constraints[i]);
-}
-
 Status ddl_check_all_placements(Ddl *d)
 {
     CatColocation *colocations = NULL;

@@ -23,9 +23,6 @@ STATUS ddl_refuse_placement_options(Ddl *d, char kind, const AstList *options);
  */
 STATUS ddl_check_placement(Ddl *d, Oid table);
 
-/* Fails with 0A000 if this foreign key of the table breaks a rule of catalog/shard/rules.h. */
-STATUS ddl_check_placed_foreign_key(Ddl *d, Oid table, Oid constraint);
-
 /*
  * Runs ddl_check_placement for a distributed table after SET SCHEMA, under the lock that keeps publications from
  * changing.

@@ -6,6 +6,7 @@
 #include "catalog/objects/constraint.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/objects/record_domain.h"
+#include "catalog/shard/rules.h"
 #include "ddl/foreign/foreign.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/index/index.h"
@@ -483,20 +484,35 @@ static Status report_orphan(void *arg, const Str *values, uint32_t n)
     return st;
 }
 
-static Status check_references(Ddl *d, Oid child, Oid constraint)
+static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)
 {
-    Orphan o = {.d = d};
-    StrBuf sql;
-    TRY(ddl_again(d, child, &o.child));
-    for (uint16_t i = 0; i < o.child->n_constraints; i++) {
-        o.c = o.child->constraints[i].oid == constraint ? &o.child->constraints[i] : o.c;
+    for (uint16_t i = 0; i < rel->n_constraints; i++) {
+        if (rel->constraints[i].oid == oid) {
+            return &rel->constraints[i];
+        }
     }
-    TRY(ddl_again(d, o.c->ref_table, &o.parent));
+    return NULL;
+}
+
+static Status refuse_orphans(Ddl *d, const CatRelation *child, const CatRelation *parent, const CatConstraint *c)
+{
+    Orphan o = {.d = d, .child = child, .parent = parent, .c = c};
+    StrBuf sql;
     strbuf_init(&sql, d->cx->budget);
-    Status st = orphans_query(d, o.child, o.parent, o.c, &sql);
+    Status st = orphans_query(d, child, parent, c, &sql);
     st = st == ST_OK ? frame_query(d->s, NULL, sql.p, report_orphan, &o, NULL) : st;
     strbuf_done(&sql);
     return st;
+}
+
+static Status check_references(Ddl *d, Oid table, Oid constraint)
+{
+    const CatRelation *child = NULL, *parent = NULL;
+    TRY(ddl_again(d, table, &child));
+    const CatConstraint *c = constraint_of(child, constraint);
+    ASSERT(c != NULL);
+    TRY(ddl_again(d, c->ref_table, &parent));
+    return refuse_orphans(d, child, parent, c);
 }
 
 /* Has the parent's index an operator between both types, or is there an implicit cast to the index's type? */
@@ -594,6 +610,36 @@ static Status may_reference(Ddl *d, const ForeignKey *f)
 }
 
 /* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
+/*
+ * Checks the placement and the rows for a foreign key that is not in the catalog yet. Afterwards the checks would have
+ * to load the referenced table's definition again, with all foreign keys that reference it.
+ */
+static Status check_new_foreign_key(Ddl *d, ForeignKey *f, const CatConstraintNew *k, bool rows, bool is_of_new_column)
+{
+    const CatConstraint c = {.name = arena_strndup(d->cx->arena, k->name.p, k->name.len),
+                             .type = 'f',
+                             .has_period = f->has_period,
+                             .ref_table = f->parent->oid,
+                             .n_keys = (uint16_t)f->n,
+                             .keys = f->keys,
+                             .n_ref_keys = (uint16_t)f->n,
+                             .ref_keys = f->ref_keys,
+                             .on_update = k->on_update,
+                             .on_delete = k->on_delete,
+                             .match = k->match,
+                             .n_reset_keys = (uint16_t)f->n_reset,
+                             .reset_keys = f->reset};
+    bool is_empty = false;
+    if (c.name == NULL) {
+        return ctx_nomem(d->cx, k->name.len);
+    }
+    if (rows) { /* A new table is placed later. */
+        TRY(placement_check_foreign_key(d->cx, d->v, f->child, &c));
+    }
+    TRY(rows && is_of_new_column ? is_left_empty(d, &f->child->columns[f->keys[0] - 1], &is_empty) : ST_OK);
+    return k->not_valid || is_empty ? ST_OK : refuse_orphans(d, f->child, f->parent, &c);
+}
+
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
     ForeignKey f = {.child = rel, .has_period = c->has_period};
@@ -645,23 +691,10 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
                           .match = c->fk_match,
                           .reset_keys = f.reset,
                           .n_reset_keys = f.n_reset};
-    TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
-    if (rows) { /* a new table is placed later */
-        TRY(ddl_check_placed_foreign_key(d, rel->oid, oid));
+    if (ddl_constraint_named(f.child, name) == NULL) { /* A name that is taken is the error to report. */
+        TRY(check_new_foreign_key(d, &f, &k, rows, column.len != 0));
     }
-    bool is_empty = false;
-    TRY(rows && column.len != 0 ? is_left_empty(d, &f.child->columns[f.keys[0] - 1], &is_empty) : ST_OK);
-    return k.not_valid || is_empty ? ST_OK : check_references(d, rel->oid, oid);
-}
-
-static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)
-{
-    for (uint16_t i = 0; i < rel->n_constraints; i++) {
-        if (rel->constraints[i].oid == oid) {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
+    return catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid);
 }
 
 STATUS ddl_check_foreign_key(Ddl *d, Oid child, Oid constraint)
