@@ -13,6 +13,8 @@
 
 /* The message may take up to MESSAGE_MAX bytes; message, detail, hint and context leave NAMES_RESERVE of the text. */
 enum { MESSAGE_MAX = 2048, NAMES_RESERVE = 640 };
+/* An internal query is kept only if it leaves so much for the context, which is added later. */
+enum { CONTEXT_RESERVE = 1024 };
 
 typedef struct StatusEntry {
     const char *name;
@@ -52,7 +54,8 @@ void err_clear(Error *err)
 {
     err->status = ST_OK;
     memcpy(err->sqlstate, "00000", 6);
-    err->position = 0;
+    err->position = err->internal_position = 0;
+    err->internal_query = NULL;
     err->message = err->detail = err->hint = err->context = NULL;
     err->schema_name = err->table_name = err->column_name = NULL;
     err->datatype_name = err->constraint_name = err->routine = NULL;
@@ -74,10 +77,12 @@ void err_copy(Error *to, const Error *from)
     to->status = from->status;
     memcpy(to->sqlstate, from->sqlstate, sizeof to->sqlstate);
     to->position = from->position;
+    to->internal_position = from->internal_position;
     to->used = from->used;
     to->whole_id = from->whole_id;
     to->later_ignored = from->later_ignored;
     memcpy(to->text, from->text, from->used);
+    to->internal_query = rebase(from, from->internal_query, to);
     to->message = rebase(from, from->message, to);
     to->detail = rebase(from, from->detail, to);
     to->hint = rebase(from, from->hint, to);
@@ -233,4 +238,16 @@ void err_routine(Error *err, const char *routine)
     if (holds_error(err)) {
         put_name(err, &err->routine, routine);
     }
+}
+
+void err_in_internal_query(Error *err, const char *query, size_t len)
+{
+    if (!holds_error(err) || err->position == 0) {
+        return;
+    }
+    if (err->internal_query == NULL && len + CONTEXT_RESERVE < long_room(err)) {
+        err->internal_query = put_text(err, query, len, len + 1);
+        err->internal_position = err->position;
+    }
+    err->position = 0;
 }

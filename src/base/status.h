@@ -14,6 +14,7 @@
 
 #include <stdarg.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/check.h"
@@ -35,8 +36,10 @@ enum { ERROR_TEXT_BYTES = 3840 };
  */
 typedef struct Error {
     Status status;
-    char sqlstate[6]; /* five characters and a zero; may differ from the table's for user-raised errors */
-    int32_t position; /* 1-based character position in the statement text, 0 = none */
+    char sqlstate[6];           /* five characters and a zero; may differ from the table's for user-raised errors */
+    int32_t position;           /* 1-based character position in the statement text, 0 = none */
+    int32_t internal_position;  /* the same in internal_query; 0 exactly if that is NULL */
+    const char *internal_query; /* a text that the client has not sent, such as a statement of a function */
     const char *message;
     const char *detail;
     const char *hint;
@@ -81,5 +84,11 @@ void err_object(Error *err, const char *schema_name, const char *table_name, con
                 const char *constraint_name); /* NULL = leave */
 void err_datatype(Error *err, const char *schema_name, const char *datatype_name);
 void err_routine(Error *err, const char *routine);
+
+/*
+ * Says that the error's position is one in `query`, a text that the client has not sent: the position becomes the
+ * internal position, with a copy of the text. If the text does not fit, the position is dropped.
+ */
+void err_in_internal_query(Error *err, const char *query, size_t len);
 
 #endif

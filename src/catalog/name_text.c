@@ -775,6 +775,10 @@ void catalog_name_types(Ctx *cx, CatView *v, Error *err)
     strbuf_init(&sb, cx->budget);
     (void)err_set(&named, err->status, "%s", named_types(cx, v, err->message, &sb));
     memcpy(named.sqlstate, err->sqlstate, sizeof named.sqlstate);
+    if (err->internal_query != NULL) {
+        named.position = err->internal_position;
+        err_in_internal_query(&named, err->internal_query, strlen(err->internal_query));
+    }
     named.position = err->position;
     if (err->detail != NULL) {
         err_detail(&named, "%s", named_types(cx, v, err->detail, &sb));

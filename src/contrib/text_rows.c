@@ -89,10 +89,7 @@ Status native_query(Session *s, Frame *f, Str sql, const RowSink *sink)
                           : err_set(&s->error, ST_SYNTAX_ERROR, "the provided SQL must be one query");
     }
     if (st != ST_OK) {
-        char line[FRAME_SQL_LINE_BYTES];
-        frame_sql_line(sql, line);
-        frame_error_context(&s->error, "%s", line);
-        s->error.position = 0; /* in a text that the client has not sent */
+        frame_error_in_statement(&s->error, sql);
     }
     source_release(s, source);
     return st;

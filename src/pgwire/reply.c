@@ -245,19 +245,26 @@ static void add_field(Reply *r, char code, const char *text)
     }
 }
 
+static void add_position(Reply *r, char code, int32_t position)
+{
+    char text[sizeof "2147483647"];
+    if (position > 0) {
+        snprintf(text, sizeof text, "%d", position);
+        add_field(r, code, text);
+    }
+}
+
 static void add_fields(Reply *r, const char *severity, const Error *e)
 {
-    char position[16];
     add_field(r, 'S', severity);
     add_field(r, 'V', severity); /* the same, never translated */
     add_field(r, 'C', e->sqlstate);
     add_field(r, 'M', e->message != NULL ? e->message : "");
     add_field(r, 'D', e->detail);
     add_field(r, 'H', e->hint);
-    if (e->position > 0) {
-        snprintf(position, sizeof position, "%d", e->position);
-        add_field(r, 'P', position);
-    }
+    add_position(r, 'P', e->position);
+    add_position(r, 'p', e->internal_position);
+    add_field(r, 'q', e->internal_query);
     add_field(r, 'W', e->context);
     add_field(r, 's', e->schema_name);
     add_field(r, 't', e->table_name);

@@ -212,7 +212,10 @@ Status pl_compile(Session *s, const Routine *routine, Str source, const CatRelat
                                                 : setting_on(s->settings, SETTING_check_function_bodies)};
     const Status st = compile(&p, table);
     if (st != ST_OK) {
-        s->error.position = 0; /* it is one in a piece of the body */
+        s->error.position = p.error_position;
+        if (routine == NULL || !routine->is_validation) { /* CREATE FUNCTION has the source in its own text. */
+            (void)frame_error_in_query(&s->error, source);
+        }
         frame_error_context(&s->error, "compilation of PL/pgSQL function \"%s\" near line %d",
                             routine != NULL ? routine->name : program->signature, p.at.line);
         return st;

@@ -312,16 +312,33 @@ static Status select_value(PlRun *run, PlSite *site, const BindDestination *to, 
 
 /* ---- expressions ---- */
 
+/* An expression runs as a SELECT, but an error shows it as it was written. Returns `st`. */
+static Status expression_ended(PlRun *run, const PlExpr *expr, Status st)
+{
+    const int32_t prefix_len = (int32_t)strlen(PL_SELECT);
+    Error *err = &run->s->error;
+    if (st == ST_OK) {
+        return ST_OK;
+    }
+    (void)frame_error_in_query(err, expr->text);
+    if (err->internal_position > prefix_len && str_eq(str_from(err->internal_query), expr->text)) {
+        err->internal_query += prefix_len;
+        err->internal_position -= prefix_len;
+    }
+    return st;
+}
+
 Status pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlCell *target, PlValue *out_value)
 {
     PlSite *site = run->sites[expr->number];
     if (UNLIKELY(site == NULL || !is_bound_for(run, site, to))) {
-        TRY(pl_site(run, expr, &site));
+        TRY(expression_ended(run, expr, pl_site(run, expr, &site)));
         /* The firewall does not see into the body of a DO, so it must know what that evaluates. */
         TRY(run->call == NULL ? statement_firewall_admit(run->s, source_only_statement(site->source)) : ST_OK);
-        TRY(bind(site, only_expression(site), to));
+        TRY(expression_ended(run, expr, bind(site, only_expression(site), to)));
     }
-    return site->state != NULL ? evaluate(run, site, target, out_value) : select_value(run, site, to, out_value);
+    return site->state != NULL ? evaluate(run, site, target, out_value)
+                               : expression_ended(run, expr, select_value(run, site, to, out_value));
 }
 
 Status pl_eval_condition(PlRun *run, const PlExpr *expr, bool *out_true)

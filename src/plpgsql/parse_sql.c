@@ -122,7 +122,7 @@ Status pl_parse_sql(PlParser *p, PlStmt *st)
     if (scan.into_end != 0 && scan.into_end < scan.end) {
         memset(text + (scan.into_begin - scan.begin), ' ', scan.into_end - scan.into_begin);
     }
-    TRY(len > 0 ? pl_new_sql(p, "", (Str){text, len}, &sql) : pl_syntax_error(p));
+    TRY(len > 0 ? pl_new_sql_at(p, "", (Str){text, len}, scan.begin, &sql) : pl_syntax_error(p));
     ASSERT(sql != NULL);
     sql->cursor = scan.current_of.cursor;
     sql->cursor_begin = scan.current_of.cursor_begin;

@@ -74,9 +74,15 @@ bool pl_accept(PlParser *p, const char *word)
     return is;
 }
 
+static void locate_error(PlParser *p, size_t offset)
+{
+    p->error_position = parse_position(p->at.scanner.text, p->at.scanner.len, (int32_t)offset);
+}
+
 Status pl_error_here(PlParser *p, const char *what)
 {
     const Str token = pl_token_text(&p->at);
+    locate_error(p, p->at.token.begin);
     if (p->at.token.kind == SCAN_END) {
         (void)err_set(&p->s->error, ST_SYNTAX_ERROR, "%s at end of input", what);
     } else {
@@ -186,17 +192,30 @@ Status pl_text_until(PlParser *p, const char *const *ends, Str *out_text)
     return ST_OK;
 }
 
-static Status check_syntax(PlParser *p, Str text)
+/* The offset of a text that the compiler has made itself. */
+#define NOT_IN_SOURCE SIZE_MAX
+
+/* Behind a prefix of `prefix_len` bytes, `text` has the bytes of the source from offset `begin` on. */
+static Status check_syntax(PlParser *p, Str text, size_t prefix_len, size_t begin)
 {
     AstStmtList *statements = NULL;
     const ArenaMark mark = arena_mark(p->arena);
     const ParseEnv env = {.encoding = p->s->facts.database_encoding};
     const Status st = parse_sql(&env, &p->s->cx, text.p, text.len, &statements);
     arena_rewind(p->arena, mark);
+    if (st != ST_OK && begin != NOT_IN_SOURCE && (size_t)p->s->error.position > prefix_len) {
+        locate_error(p, begin + utf8_prefix_bytes(text.p, text.len, (size_t)p->s->error.position - 1) - prefix_len);
+    }
     return st;
 }
 
 Status pl_new_sql(PlParser *p, const char *prefix, Str text, PlExpr **out_sql)
+{
+    const size_t begin = (uintptr_t)text.p - (uintptr_t)p->at.scanner.text;
+    return pl_new_sql_at(p, prefix, text, begin < p->at.scanner.len ? begin : NOT_IN_SOURCE, out_sql);
+}
+
+Status pl_new_sql_at(PlParser *p, const char *prefix, Str text, size_t begin, PlExpr **out_sql)
 {
     PlExpr *sql;
     PL_NEW_OR_RETURN(p, sql);
@@ -207,7 +226,7 @@ Status pl_new_sql(PlParser *p, const char *prefix, Str text, PlExpr **out_sql)
     *sql = (PlExpr){.number = p->program->n_expressions++, .text = str_from(whole), .scope = p->scope};
     *out_sql = sql;
     TRY(pl_note_record_uses(p, text));
-    return p->checks_sql ? check_syntax(p, sql->text) : ST_OK;
+    return p->checks_sql ? check_syntax(p, sql->text, strlen(prefix), begin) : ST_OK;
 }
 
 Status pl_new_expression(PlParser *p, Str text, const PlExpr **out_expr)

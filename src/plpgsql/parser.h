@@ -34,6 +34,7 @@ typedef struct PlParser {
     const PlName *scope;
     const PlEnclosing *enclosing;
     bool checks_sql;
+    int32_t error_position; /* of the error in the source, as Error.position; 0 = unknown */
 } PlParser;
 
 /* Sets `var` to a zeroed object in the program's arena, or returns from the function. */
@@ -108,6 +109,9 @@ STATUS pl_text_until(PlParser *p, const char *const *ends, Str *out_text);
  * is set.
  */
 STATUS pl_new_sql(PlParser *p, const char *prefix, Str text, PlExpr **out_sql);
+
+/* Does the same for a `text` that is an edited copy of the source from offset `begin` on. */
+STATUS pl_new_sql_at(PlParser *p, const char *prefix, Str text, size_t begin, PlExpr **out_sql);
 
 /* Creates a PlExpr for an expression, which is kept as a SELECT. An empty text is a syntax error. */
 STATUS pl_new_expression(PlParser *p, Str text, const PlExpr **out_expr);

@@ -80,18 +80,11 @@ Status pl_only_statement(PlRun *run, const PlPrepared *prepared, Statement **out
 
 /* ---- running ---- */
 
-static void add_sql_line(Error *err, Str text)
-{
-    char line[FRAME_SQL_LINE_BYTES];
-    frame_sql_line(text, line);
-    frame_error_context(err, "%s", line);
-}
-
 Status pl_sql_ended(PlRun *run, Str text, Status st)
 {
     run->sql = (Str){0};
     if (st != ST_OK) {
-        add_sql_line(&run->s->error, text);
+        frame_error_in_statement(&run->s->error, text);
     }
     return st;
 }

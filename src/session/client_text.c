@@ -156,7 +156,7 @@ void client_error_out(Converter *c, const Error *e, Error *out_error)
     const char **fields[] = {&out_error->message,     &out_error->detail,        &out_error->hint,
                              &out_error->context,     &out_error->schema_name,   &out_error->table_name,
                              &out_error->column_name, &out_error->datatype_name, &out_error->constraint_name,
-                             &out_error->routine};
+                             &out_error->routine,     &out_error->internal_query};
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
         *fields[i] = convert_field(c, *fields[i], out_error);
     }

@@ -13,6 +13,7 @@ wire_scripts = [
   'test_bounds',
   'test_changes',
   'test_copy_files',
+  'test_error_positions',
   'test_notices',
   'test_optional_columns',
   'test_parquet',

@@ -118,11 +118,21 @@ static Status compile_body(Session *s, Routine *r)
     return checks ? check_body(s, r, body->source) : ST_OK;
 }
 
+/* The source of a BEGIN ATOMIC body is a stored text, which no user has written. */
+static void locate_error(Session *s, const Routine *r)
+{
+    if (r->has_sql_body) {
+        s->error.position = 0;
+    } else {
+        (void)frame_error_in_query(&s->error, r->source);
+    }
+}
+
 static Status sql_compile(Session *s, Routine *r)
 {
     const Status st = compile_body(s, r);
     if (st != ST_OK && (!r->is_validation || r->has_sql_body || s->error.position == 0)) {
-        s->error.position = 0;
+        locate_error(s, r);
         frame_error_context(&s->error, "SQL function \"%s\"%s", r->name, r->is_validation ? "" : " during startup");
     }
     return st;
@@ -281,7 +291,7 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
     if (st == ST_OK) {
         return ST_OK;
     }
-    s->error.position = 0; /* in a text that the client has not sent */
+    locate_error(s, r);
     if (run.has_begun) {
         frame_error_context(&s->error, "SQL function \"%s\" statement %u", r->name, number + 1);
     } else {

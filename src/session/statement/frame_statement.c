@@ -487,6 +487,25 @@ void frame_sql_line(Str text, char out_line[FRAME_SQL_LINE_BYTES])
                    len < text.len ? "..." : "");
 }
 
+bool frame_error_in_query(Error *err, Str text)
+{
+    const bool may_show = err->position > 0 && err->internal_query == NULL && !text_has_password(text);
+    if (may_show) {
+        err_in_internal_query(err, text.p, text.len);
+    }
+    err->position = 0;
+    return may_show && err->internal_query != NULL;
+}
+
+void frame_error_in_statement(Error *err, Str text)
+{
+    if (!frame_error_in_query(err, text)) {
+        char line[FRAME_SQL_LINE_BYTES];
+        frame_sql_line(text, line);
+        frame_error_context(err, "%s", line);
+    }
+}
+
 void frame_error_context(Error *err, const char *fmt, ...)
 {
     char lines[ERROR_TEXT_BYTES];

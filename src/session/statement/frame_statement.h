@@ -183,6 +183,15 @@ enum { FRAME_SQL_LINE_BYTES = 640 };
 /* Writes the CONTEXT line `SQL statement "..."` with the start of `text`, without passwords. */
 void frame_sql_line(Str text, char out_line[FRAME_SQL_LINE_BYTES]);
 
+/*
+ * Tells where in `text`, which the client has not sent, the error is: as its internal query and position. Returns false
+ * if the error has no position, or if the text is too long or has a password. The error has no position afterwards.
+ */
+bool frame_error_in_query(Error *err, Str text);
+
+/* Adds the statement `text` to the error: as its internal query if that is possible, and otherwise to its CONTEXT. */
+void frame_error_in_statement(Error *err, Str text);
+
 /* Appends a line to the CONTEXT of the error. */
 void frame_error_context(Error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
