@@ -61,6 +61,13 @@ def fill_up(folder):
             f.write(bytes(4096))
 
 
+def wait_for_the_logs_headroom(s, c):
+    """The page writer allocates the first segment ahead of its use, but only in its next round."""
+    headroom = 5632 << 10  # The log needs 4 MB to admit any write, and aims at 2 MB more.
+    used = int(c.query("select pg_current_wal_insert_lsn() - '0/0'")[0].rows[0][0])
+    wait_until(lambda: os.stat(f"{s.data}/wal/0000000000000001.wal").st_blocks * 512 >= used + headroom)
+
+
 def mount(size):
     """The folder, or None."""
     folder = tempfile.mkdtemp(prefix="rustdb-full-")
@@ -80,6 +87,7 @@ def a_new_directory_is_small_and_outlasts_a_full_disk():
             c.query("create table t as select generate_series(1, 4000) a; create table unwanted (); checkpoint")
             assert shutil.disk_usage(folder).used < 36 << 20
             other.query("begin; update t set a = 0")
+            wait_for_the_logs_headroom(s, c)
             fill_up(folder)
             assert "COPY public.t " in dump_all(s)
             s.connect().query("drop table unwanted")
