@@ -1,7 +1,7 @@
 /*
  * sysinfo/register.c: hands this module's functions to the registry.
  */
-#include "sysinfo/directory.h"
+#include "sysinfo/files/directory.h"
 #include "sysinfo/keys/keys.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/registry_batch.h"
@@ -41,6 +41,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_backends_list,
         &sys_directory_list,
         &sys_control_list,
+        &sys_file_contents_list,
         &sys_log_files_list,
         &sys_reshape_list,
         &sys_notify_list,

@@ -38,6 +38,31 @@ def directories_are_listed():
     assert "data" in rows(app, "select pg_ls_dir('..')")
 
 
+def files_are_read():
+    c, name = server.connect(), f"{server.data}/notes"
+    pathlib.Path(name).write_text("größe" * 100_000)
+    expect(c, f"select length(pg_read_file('notes')), length(pg_read_binary_file('{name}'))", "500000|700000")
+    expect(c, "select pg_read_file('notes', 2, 4), pg_read_file('notes', -3, 10), pg_read_file('notes', 700001, 1)", "öß|ße|")
+    expect(c, "select pg_read_file('missing', 0, 1, true) is null, pg_stat_file('missing', true) is null", "t|t")
+    expect(c, "select size, isdir, modification > now() - interval '1h' from pg_stat_file('notes')", "700000|f|t")
+    expect(c, "select (pg_stat_file('wal')).isdir, pg_read_file('/proc/meminfo') like 'MemTotal%'", "t|t")
+    expect(c, "select length(pg_read_binary_file('/proc/self/mem', 4194304, 10))", "0")
+    os.mkfifo(f"{server.data}/pipe")
+    for arguments, state in [("'missing'", "58P01"), ("'notes', 3, 1", "22021"), ("'notes', 0, -1", "22023"),
+                             ("'notes', -700001, 1", "22023"), ("'pipe'", "42809"), ("'/dev/zero'", "42809")]:
+        fails(c, f"select pg_read_file({arguments})", state)
+    c.query("create database latin template template0 encoding 'LATIN1' locale 'C'")
+    expect(server.connect(database="latin", client_encoding="UTF8"), "select pg_read_file('notes', 2, 2)", "Ã¶")
+    c.query("create role reader login; grant execute on function pg_read_file(text), pg_stat_file(text) to reader")
+    reader = server.connect(user="reader")
+    expect(reader, "select length(pg_read_file('notes')), (pg_stat_file('notes')).size", "500000|700000")
+    for call in "pg_read_file('/proc/meminfo')", "pg_stat_file('..')", "pg_read_binary_file('notes')":
+        fails(reader, f"select {call}", "42501")
+        fails(monitor, f"select {call}", "42501")
+    os.remove(name)
+    os.remove(f"{server.data}/pipe")
+
+
 def temporary_files_are_listed_while_they_exist():
     c = server.connect()
     c.query("set work_mem = '64kB'; begin; declare sorted cursor for"
@@ -158,6 +183,6 @@ with tempfile.TemporaryDirectory() as folder:
         admin = server.connect()
         admin.query("create user app; create user monitor in role pg_monitor")
         app, monitor = server.connect(user="app"), server.connect(user="monitor")
-        tap.run(directories_are_listed, temporary_files_are_listed_while_they_exist,
+        tap.run(directories_are_listed, files_are_read, temporary_files_are_listed_while_they_exist,
                 the_control_file_follows_checkpoints, segments_that_wait_for_the_archive_are_ready,
                 row_locks_name_their_holders, the_buffer_pool_is_shown_and_emptied, sslinfo_describes_the_connection)

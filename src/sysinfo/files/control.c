@@ -1,5 +1,5 @@
 /*
- * sysinfo/control.c: the pg_control_* functions, which show this node's control file and the constants of its format.
+ * sysinfo/files/control.c: the pg_control_* functions, which show this node's control file and the constants of its format.
  */
 #include <stdalign.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "storage/page.h"
 #include "storage/wal/wal_facts.h"
 #include "storage/wal_format.h"
-#include "sysinfo/directory.h"
+#include "sysinfo/files/directory.h"
 #include "txn/snapshot.h"
 #include "types/datetime/datetime.h"
 

@@ -1,17 +1,23 @@
 /*
- * sysinfo/directory.h: what the functions about this node's files share. Private.
+ * sysinfo/files/directory.h: what the functions about this node's files share. Private.
  */
-#ifndef RDB_SYSINFO_DIRECTORY_H
-#define RDB_SYSINFO_DIRECTORY_H
+#ifndef RDB_SYSINFO_FILES_DIRECTORY_H
+#define RDB_SYSINFO_FILES_DIRECTORY_H
 
 #include "sysinfo/sysinfo_int.h"
 
-extern const SysList sys_control_list, sys_log_files_list;
+extern const SysList sys_control_list, sys_file_contents_list, sys_log_files_list;
 
 typedef struct SysFile {
     int64_t bytes;
     int64_t modified_us; /* a timestamp, in whole seconds */
 } SysFile;
+
+/* Returns the timestamp of a time in seconds since 1970. */
+int64_t sys_timestamp_of(int64_t unix_s);
+
+/* Fails with "could not ACTION", the file's name as `shown`, and the status and the text of the errno `cause`. */
+STATUS sys_file_error(SysRow *r, const char *action, const char *shown, int cause);
 
 /* Returns false unless `name` is a regular file in the directory. */
 bool sys_file_facts(const char *directory, const char *name, SysFile *out_file);
@@ -29,6 +35,9 @@ STATUS sys_segment_name(SysRow *r, uint64_t segment, char out_name[SYS_SEGMENT_N
 
 /* Gives the path that a text names, in cx->arena. A relative one begins at the data directory. */
 STATUS sys_resolve_path(SysRow *r, Str text, const char **out_path);
+
+/* Gives the path as sys_resolve_path does, but fails with 42501 if the current role may not look there. */
+STATUS sys_permitted_path(SysRow *r, Str text, const char **out_path);
 
 /* Gives the path of log_directory, in cx->arena. */
 STATUS sys_log_directory(SysRow *r, const char **out_path);

@@ -1,7 +1,7 @@
 /*
- * sysinfo/directory.c: what monitors ask of this node's directories: the pg_ls_* functions, and whether replay is paused.
+ * sysinfo/files/directory.c: what monitors ask of this node's directories: the pg_ls_* functions, and whether replay is paused.
  */
-#include "sysinfo/directory.h"
+#include "sysinfo/files/directory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -19,7 +19,7 @@
 
 enum { US_PER_SECOND = 1000000 };
 
-static int64_t timestamp_of(int64_t unix_s)
+int64_t sys_timestamp_of(int64_t unix_s)
 {
     return (unix_s - SECS_1970_TO_2000) * US_PER_SECOND;
 }
@@ -32,7 +32,7 @@ bool sys_file_facts(const char *directory, const char *name, SysFile *out_file)
         !S_ISREG(facts.st_mode)) {
         return false;
     }
-    *out_file = (SysFile){facts.st_size, timestamp_of(facts.st_mtime)};
+    *out_file = (SysFile){facts.st_size, sys_timestamp_of(facts.st_mtime)};
     return true;
 }
 
@@ -50,6 +50,17 @@ Status sys_resolve_path(SysRow *r, Str text, const char **out_path)
     return *out_path != NULL ? ST_OK : ctx_nomem(r->cx, text.len);
 }
 
+Status sys_file_error(SysRow *r, const char *action, const char *shown, int cause)
+{
+    char reason[128];
+    const Status st = cause == ENOENT    ? ST_FILE_NOT_FOUND
+                      : cause == EACCES  ? ST_INSUFFICIENT_PRIVILEGE
+                      : cause == ENOTDIR ? ST_WRONG_OBJECT_TYPE
+                      : cause == EINVAL  ? ST_INVALID_PARAMETER_VALUE
+                                         : ST_IO_ERROR;
+    return err_set(r->cx->err, st, "could not %s \"%s\": %s", action, shown, strerror_r(cause, reason, sizeof reason));
+}
+
 /* ---- reading a directory ---- */
 
 typedef struct Listing {
@@ -61,17 +72,6 @@ typedef struct Listing {
     bool has_dots; /* "." and ".." are listed */
     Status (*add)(const struct Listing *l, const char *name);
 } Listing;
-
-static Status cannot_open(const Listing *l, int cause)
-{
-    char reason[128];
-    const Status st = cause == ENOENT    ? ST_FILE_NOT_FOUND
-                      : cause == EACCES  ? ST_INSUFFICIENT_PRIVILEGE
-                      : cause == ENOTDIR ? ST_WRONG_OBJECT_TYPE
-                                         : ST_IO_ERROR;
-    return err_set(l->r->cx->err, st, "could not open directory \"%s\": %s", l->shown,
-                   strerror_r(cause, reason, sizeof reason));
-}
 
 /* A name that is not UTF-8 cannot be a text, and is left out. */
 static Status add_names(const Listing *l, DIR *dir)
@@ -91,7 +91,7 @@ static Status list_directory(const Listing *l)
     ASSERT(l->directory != NULL);
     DIR *dir = opendir(l->directory);
     if (dir == NULL) {
-        return errno == ENOENT && l->may_be_missing ? ST_OK : cannot_open(l, errno);
+        return errno == ENOENT && l->may_be_missing ? ST_OK : sys_file_error(l->r, "open directory", l->shown, errno);
     }
     const Status st = add_names(l, dir);
     closedir(dir);
@@ -160,6 +160,12 @@ static Status check_path(SysRow *r, const char *path, bool is_absolute)
                     is_absolute ? "absolute path not allowed" : "path must be in or below the data directory");
 }
 
+Status sys_permitted_path(SysRow *r, Str text, const char **out_path)
+{
+    TRY(sys_resolve_path(r, text, out_path));
+    return check_path(r, *out_path, text.len > 0 && text.p[0] == '/');
+}
+
 static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
 {
     const bool has_options = fx->call->fn->nargs == 3;
@@ -175,8 +181,7 @@ static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
         return ctx_nomem(fx->cx, given.len);
     }
     TRY(sys_begin_restricted(fx, &r));
-    TRY(sys_resolve_path(&r, given, &l.directory));
-    TRY(check_path(&r, l.directory, l.shown[0] == '/'));
+    TRY(sys_permitted_path(&r, given, &l.directory));
     return list_directory(&l);
 }
 
@@ -252,7 +257,7 @@ static Status add_temporary_files(SysRow *r, SrfState *state)
     for (size_t i = 0; i < n && i < room; i++) {
         char name[24];
         (void)snprintf(name, sizeof name, "%llu", (unsigned long long)files[i].number);
-        const SysFile file = {(int64_t)files[i].size_bytes, timestamp_of(files[i].modified_us / US_PER_SECOND)};
+        const SysFile file = {(int64_t)files[i].size_bytes, sys_timestamp_of(files[i].modified_us / US_PER_SECOND)};
         TRY(add_file_row(r->fx, state, name, &file));
     }
     return ST_OK;

@@ -1,9 +1,9 @@
 /*
- * sysinfo/log_files.c: the functions about the files of logging_collector.
+ * sysinfo/files/log_files.c: the functions about the files of logging_collector.
  */
 #include "base/observe/log_record.h"
 #include "catalog/objects/routine.h"
-#include "sysinfo/directory.h"
+#include "sysinfo/files/directory.h"
 
 static const LogControl *control_of(const SysRow *r)
 {
