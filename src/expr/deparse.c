@@ -618,6 +618,47 @@ static Status put_trim(Deparse *d, const Expr *e, const char *side)
     return st;
 }
 
+/* Returns the keyword that the grammar has turned into the second argument: "" without one, NULL if it is no keyword. */
+static const char *normal_form(const Expr *e)
+{
+    static const char *const forms[] = {"NFC", "NFD", "NFKC", "NFKD"};
+    if (e->u.call->written != NULL) {
+        return "";
+    }
+    const Expr *form = shown(e->args[1]);
+    for (size_t i = 0; expr_is_const(form) && form->u.value != NULL && i < ARRAY_LEN(forms); i++) {
+        if (str_eq(strview_str(&form->u.value->str), str_from(forms[i]))) {
+            return forms[i];
+        }
+    }
+    return NULL;
+}
+
+static Status put_normalize(Deparse *d, const Expr *e, const char *form)
+{
+    strbuf_puts(d->out, "NORMALIZE(");
+    TRY(put(d, e->args[0], false));
+    strbuf_printf(d->out, "%s%s)", form[0] != '\0' ? ", " : "", form);
+    return ST_OK;
+}
+
+static Status put_is_normalized(Deparse *d, const Expr *e, const char *form)
+{
+    const bool is_compound = d->pretty && shown(e->args[0])->nargs > 0;
+    strbuf_puts(d->out, is_compound ? "((" : "(");
+    TRY(put(d, e->args[0], false));
+    strbuf_printf(d->out, "%s IS %s%sNORMALIZED)", is_compound ? ")" : "", form, form[0] != '\0' ? " " : "");
+    return ST_OK;
+}
+
+static Status put_overlaps(Deparse *d, const Expr *e)
+{
+    static const char *const separators[] = {"", ", ", ") OVERLAPS (", ", "};
+    TRY(put_parts(d, "((", e, separators, e->nargs));
+    strbuf_putc(d->out, ')');
+    return ST_OK;
+}
+
 /* Functions that SQL gives a syntax of their own; *out_done false: printed as a plain call. */
 static Status put_sql_syntax(Deparse *d, const Expr *e, bool *out_done)
 {
@@ -644,6 +685,18 @@ static Status put_sql_syntax(Deparse *d, const Expr *e, bool *out_done)
             return st;
         }
         d->out->len = mark;
+    }
+    if (strcmp(name, "overlaps") == 0) {
+        return put_overlaps(d, e);
+    }
+    if (strcmp(name, "normalize") == 0 && normal_form(e) != NULL) {
+        return put_normalize(d, e, normal_form(e));
+    }
+    if (strcmp(name, "is_normalized") == 0 && normal_form(e) != NULL) {
+        return put_is_normalized(d, e, normal_form(e));
+    }
+    if (strcmp(name, "pg_collation_for") == 0) {
+        return put_parts(d, "COLLATION FOR (", e, (const char *const[]){""}, 1);
     }
     if (strcmp(name, "overlay") == 0) {
         return put_parts(d, "OVERLAY(", e, overlay, e->nargs);
