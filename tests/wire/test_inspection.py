@@ -82,6 +82,8 @@ def the_control_file_follows_checkpoints():
                 " checkpoint_time between now() - interval '1h' and now() from pg_control_checkpoint()", "t|t|t|t|t")
     redo_file = "select name from pg_control_checkpoint() join pg_ls_waldir() on name = redo_wal_file"
     assert re.fullmatch("00000001[0-9A-F]{16}", value(admin, redo_file))
+    expect(app, "select pg_walfile_name(redo_lsn) = redo_wal_file, pg_walfile_name('0/0') <= redo_wal_file,"
+                " pg_walfile_name('FFFF/0') = pg_walfile_name(pg_current_wal_lsn()) from pg_control_checkpoint()", "t|t|t")
     assert value(server.connect(compatibility_level="0.5"), redo_file) in os.listdir(f"{server.data}/wal")
     expect(app, "select * from pg_control_recovery()", "0/0|0|0/0|0/0|f")
     expect(admin, "select bytes_per_wal_segment = (select max(size) from pg_ls_waldir()), max_identifier_length"

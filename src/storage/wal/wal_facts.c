@@ -44,6 +44,12 @@ Status store_control_facts(Ctx *cx, Store *s, ControlFacts *out_facts)
     return ST_OK;
 }
 
+uint64_t store_segment_of(Store *s, Lsn lsn)
+{
+    const Lsn durable = wal_durable(s);
+    return segment_of(s->wal, lsn_lt(lsn, durable) ? lsn : durable);
+}
+
 void store_unarchived_segments(Store *s, uint64_t *out_first, uint64_t *out_end)
 {
     const uint64_t oldest = atomic_load(&s->retention->archive_segment);

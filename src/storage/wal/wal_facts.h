@@ -16,6 +16,12 @@ typedef struct ControlFacts {
 /* Reads the control file. It does not wait for a checkpoint that is running. */
 STATUS store_control_facts(Ctx *cx, Store *s, ControlFacts *out_facts);
 
+/*
+ * Returns the number of the segment that holds `lsn`: the oldest one if that has been recycled, and the newest if it is
+ * not durable yet.
+ */
+uint64_t store_segment_of(Store *s, Lsn lsn);
+
 /* Gives the full segments that the archive still needs: those from *out_first to below *out_end. */
 void store_unarchived_segments(Store *s, uint64_t *out_first, uint64_t *out_end);
 

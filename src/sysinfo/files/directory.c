@@ -202,6 +202,16 @@ Status sys_segment_name(SysRow *r, uint64_t segment, char out_name[SYS_SEGMENT_N
     return ST_OK;
 }
 
+SYS_FN(wal_file_name)
+{
+    char name[SYS_SEGMENT_NAME_BYTES];
+    Store *store = txn_store(catalog_txns(r->view->catalog));
+    TRY(sys_refuse_in_recovery(r));
+    TRY(sys_segment_name(r, store_segment_of(store, (Lsn){(uint64_t)sys_i64(r, 0)}), name));
+    strbuf_puts(&r->text, name);
+    return ST_OK;
+}
+
 static Status add_wal_file(const Listing *l, const char *name)
 {
     char shown[SYS_SEGMENT_NAME_BYTES];
@@ -305,7 +315,8 @@ SYS_FN(replay_pause_state)
     return is_replay_paused_row(r);
 }
 
-static const KernelDef kernels[] = {SYS_F4("pg_is_wal_replay_paused", is_replay_paused, FN_READS_SESSION),
+static const KernelDef kernels[] = {SYS("pg_walfile_name", wal_file_name, FN_READS_SESSION, .since_format = 7),
+                                    SYS_F4("pg_is_wal_replay_paused", is_replay_paused, FN_READS_SESSION),
                                     SYS_F4("pg_get_wal_replay_pause_state", replay_pause_state, FN_READS_SESSION)};
 #define LISTING(oid, code, format)                                                                                     \
     {                                                                                                                  \
