@@ -46,14 +46,6 @@ Status feed_value_text(FnCtx *fx, const FeedTable *table, const FeedRow *row, un
     return appended(fx, out);
 }
 
-Status feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out)
-{
-    const ValueType *type = &table->columns[column].value_type;
-    const Aligned value = aligned(&row->values[column]);
-    return type_is_enum(type->oid) ? feed_value_text(fx, table, row, column, out)
-                                   : type_send(fx, type, value.words, out);
-}
-
 /* Does the value still read as it did when it was captured? Its type may have been altered since. */
 static Status reads_as_before(FnCtx *fx, const FeedColumn *c, const Aligned *value, Str text, bool *out_same)
 {
@@ -66,6 +58,41 @@ static Status reads_as_before(FnCtx *fx, const FeedColumn *c, const Aligned *val
     *out_same = st == ST_OK && !now.failed && str_eq(strbuf_str(&now), text);
     strbuf_done(&now);
     return st;
+}
+
+/* An enum's binary form is its label, so the captured text serves whatever has become of the type. */
+static Status send_users_value(FnCtx *fx, const FeedColumn *c, const Aligned *value, Str text, StrBuf *out,
+                               bool *out_sent)
+{
+    if (type_is_enum(c->value_type.oid)) {
+        const ValueType label_type = value_type_of(OID_TEXT);
+        const StrView label = strview_make(text.p, (uint32_t)text.len);
+        *out_sent = true;
+        return type_send(fx, &label_type, &label, out);
+    }
+    const size_t from = out->len;
+    bool is_same = false;
+    Status st = reads_as_before(fx, c, value, text, &is_same);
+    st = is_same ? type_send(fx, &c->value_type, value->words, out) : st;
+    *out_sent = st == ST_OK && is_same;
+    if (st == ST_OUT_OF_MEMORY || *out_sent) {
+        return st;
+    }
+    err_clear(fx->cx->err);
+    out->len = from;
+    return ctx_poll(fx->cx);
+}
+
+Status feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out,
+                         bool *out_sent)
+{
+    const FeedColumn *c = &table->columns[column];
+    const Aligned value = aligned(&row->values[column]);
+    if (c->has_text) {
+        return send_users_value(fx, c, &value, row->texts[column], out, out_sent);
+    }
+    *out_sent = c->value_type.oid != OID_ACLITEM && c->value_type.oid != type_array(OID_ACLITEM);
+    return *out_sent ? type_send(fx, &c->value_type, value.words, out) : ST_OK;
 }
 
 /* A value of a user's type has its structure as long as the type is as it was. Afterwards it is a string. */

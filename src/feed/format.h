@@ -13,9 +13,12 @@ const char *feed_op_name(FeedOp op);
 
 /* Appends the text form of a value whose state is HEAP_PRESENT. It works also after the value's type was dropped. */
 STATUS feed_value_text(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
-/* Appends the binary form (type_send) of a value whose state is HEAP_PRESENT. That of a user's type needs the type to
- * exist. */
-STATUS feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
+/*
+ * Appends the binary form (type_send) of a value whose state is HEAP_PRESENT. It appends nothing, and *out_sent is false,
+ * if the type has no such form, or if the form needs a user's type that was dropped or now gives the value another text.
+ */
+STATUS feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out,
+                         bool *out_sent);
 
 /* Appends the row as the text of a JSON object, with values as to_json gives them. Values that were left out are absent. */
 STATUS feed_row_json(FnCtx *fx, const FeedTable *table, const FeedRow *row, StrBuf *out);

@@ -11,14 +11,15 @@
 #include "session/client_text.h"
 #include "types/io.h"
 
-enum { ROUTES_MAX = 4096, TRUNCATE_CASCADE = 1, TRUNCATE_RESTART_IDENTITY = 2, OID_ACLITEM_ARRAY = 1034 };
+enum { ROUTES_MAX = 4096, TRUNCATE_CASCADE = 1, TRUNCATE_RESTART_IDENTITY = 2 };
 
 /* What the client was last told of a table. Descriptions with different ids are often equal. */
 typedef struct Announced {
     uint64_t description;
     StrBuf relation;
-    uint64_t version; /* of the table in today's catalog */
-    Lsn checked_for;  /* the position of the last transaction for which that was read */
+    uint64_t version;   /* of the table in today's catalog */
+    Lsn checked_for;    /* the position of the last transaction for which that was read */
+    bool was_truncated; /* by that transaction */
 } Announced;
 
 typedef struct Pgoutput {
@@ -205,11 +206,13 @@ static Status forget_if_altered(Decoder *d, Oid table, Announced *announced)
 {
     CatRelation *rel = NULL;
     const Status st = catalog_relation(d->cx, &d->session->view, table, &rel);
-    if (st == ST_OK && rel->version != announced->version) {
-        announced->version = rel->version;
+    const uint64_t version = st == ST_OK ? rel->version : announced->version;
+    catalog_release(rel);
+    if (version != announced->version || announced->was_truncated) {
         strbuf_reset(&announced->relation);
     }
-    catalog_release(rel);
+    announced->version = version;
+    announced->was_truncated = false;
     announced->checked_for = d->commit->position;
     return st == ST_UNDEFINED_TABLE ? ST_OK : st;
 }
@@ -242,29 +245,22 @@ static Status announce(Decoder *d, const Route *route, const FeedTable *table)
 
 /* ---- rows ---- */
 
-/*
- * The binary form of a user's composite, range or array needs the type as it was at the change, and the type may have
- * been altered or dropped since.
- */
-static bool has_binary_form(const FeedColumn *column)
-{
-    const Oid type = column->value_type.oid;
-    return column->has_text ? type_is_enum(type) : type != OID_ACLITEM && type != OID_ACLITEM_ARRAY;
-}
-
+/* The protocol marks each value as binary or text, so one that has no binary form is sent as text. */
 static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, unsigned column)
 {
     const Pgoutput *p = d->state;
-    const bool binary = p->options.binary && has_binary_form(&table->columns[column]);
-    strbuf_append(&d->message, binary ? "b\0\0\0" : "t\0\0\0", 5); /* the length follows when it is known */
+    const size_t mark = d->message.len;
+    bool is_binary = false;
+    strbuf_putc(&d->message, '\0'); /* The mark and the length are filled in when they are known. */
+    put_be32(&d->message, 0);
     const size_t start = d->message.len;
-    if (binary) {
-        TRY(feed_value_binary(&d->fx, table, row, column, &d->message));
-    } else {
+    TRY(p->options.binary ? feed_value_binary(&d->fx, table, row, column, &d->message, &is_binary) : ST_OK);
+    if (!is_binary) {
         TRY(feed_value_text(&d->fx, table, row, column, &d->message));
         TRY(convert_from(d, start));
     }
     if (!d->message.failed) {
+        d->message.p[mark] = is_binary ? 'b' : 't';
         store_be32(d->message.p + start - sizeof(uint32_t), (uint32_t)(d->message.len - start));
     }
     return ST_OK;
@@ -314,13 +310,17 @@ static Status row_changed(Decoder *d, const FeedChange *change, uint8_t action)
 
 /* ---- other changes ---- */
 
-/* PostgreSQL describes a table again before a Truncate, and before its next change. */
-static void forget_relation(const Pgoutput *p, Oid table)
+/* PostgreSQL describes a table again before a Truncate, and before its first change in a later transaction. */
+static Status announce_truncated(Decoder *d, const Route *route, const FeedTable *table)
 {
-    uint64_t value = 0;
-    if (u64map_get(&p->announced, table, &value)) {
-        strbuf_reset(&((Announced *)(uintptr_t)value)->relation);
+    Announced *announced = announced_of(d, route->as.oid);
+    if (announced == NULL) {
+        return ctx_nomem(d->cx, sizeof *announced);
     }
+    strbuf_reset(&announced->relation);
+    TRY(announce(d, route, table));
+    announced->was_truncated = true;
+    return ST_OK;
 }
 
 static Status send_truncate(Decoder *d, const FeedChange *last)
@@ -349,9 +349,7 @@ static Status table_truncated(Decoder *d, const FeedChange *change)
         TRY(decoder_authorize(d, route->as.oid, &shown, &visible));
     }
     if (visible) {
-        forget_relation(p, route->as.oid);
-        TRY(announce(d, route, change->table));
-        forget_relation(p, route->as.oid);
+        TRY(announce_truncated(d, route, change->table));
         TRY(VEC_PUSH(&p->truncated, route->as.oid) ? ST_OK : ctx_nomem(d->cx, sizeof(Oid)));
     }
     return (change->flags & FEED_MORE_TABLES) == 0 && p->truncated.n > 0 ? send_truncate(d, change) : ST_OK;

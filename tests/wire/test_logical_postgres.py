@@ -129,12 +129,31 @@ def tables_are_described_again_around_a_truncate() -> None:
         c.query("create table emptied (n int); create table other (n int)")
         c.query("create publication e for table emptied, other")
         c.query("select pg_create_logical_replication_slot('again', 'pgoutput', true)")
-        for sql in 2 * ["insert into emptied values (1)", "insert into emptied values (2)", "truncate emptied, other"]:
+        for sql in 2 * ["insert into emptied values (1)", "insert into emptied values (2)", "truncate emptied, other",
+                        "insert into other values (1); truncate other; insert into other values (2)"]:
             c.query(sql)
         kinds += [cells(c, """select chr(get_byte(data, 0)) from pg_logical_slot_get_binary_changes('again', null, null,
                              'proto_version', '1', 'publication_names', 'e')""")]
         c.query("select pg_drop_replication_slot('again'); drop publication e; drop table emptied, other")
     assert_same("kinds of messages", *kinds)
+
+
+def users_types_are_sent_in_binary() -> None:
+    for c in both:
+        c.query("create type pair as (n int8, feel text); create type span as range (subtype = float8)")
+        c.query("create table typed (one pair, many pair[], moods mood[], wide span, feel mood)")
+        c.query("create publication typed for table typed")
+        c.query("select pg_create_logical_replication_slot('typed', 'pgoutput', true)")
+        c.query("insert into typed values ((1, 'é'), array[(2, null)::pair], '{sad,null}', '[1.5,)', 'fine')")
+        expected = cells(c, """select encode(record_send(one), 'hex'), encode(array_send(many), 'hex'),
+            encode(array_send(moods), 'hex'), '1200000008' || encode(float8send(1.5), 'hex'), encode('fine', 'hex')
+            from typed""")
+        sent = cells(c, """select encode(data, 'hex') from pg_logical_slot_get_binary_changes('typed', null, null,
+            'proto_version', '1', 'publication_names', 'typed', 'binary', 'on') where get_byte(data, 0) = ascii('I')""")
+        marked = "".join(f"{ord('b'):02x}{len(form or '') // 2:08x}{form}" for form in expected[0])
+        assert (sent[0][0] or "").endswith(marked), (sent, marked)
+        c.query("select pg_drop_replication_slot('typed'); drop publication typed; drop table typed")
+        c.query("drop type pair, span")
 
 
 def program(name: str, side: int, *arguments: str, given: str | None = None) -> str:
@@ -179,4 +198,4 @@ with server.Server(sys.argv[1]) as ours:
         for line in CHANGES.strip().splitlines():
             connection.query(line)
     tap.run(test_decoding_writes_the_same_lines, pgoutput_sends_the_same_messages, psql_and_pg_dump_show_publications,
-            pg_recvlogical_follows_a_slot, tables_are_described_again_around_a_truncate)
+            pg_recvlogical_follows_a_slot, tables_are_described_again_around_a_truncate, users_types_are_sent_in_binary)
