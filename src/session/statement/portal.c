@@ -288,6 +288,9 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
         p->plan = NULL;
         TRY(plan_new_unlocked(s, query, of->source->text, of->params, of->n_params, over, known, &p->plan));
         TRY(plan_may_run(s, p->plan));
+        if (!p->plan->has_variables && p->plan->logical->n_params > of->n_params) { /* a simple query has no values */
+            return err_set(&s->error, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", p->plan->logical->n_params);
+        }
         const bool has_params = of->n_params > 0 || p->plan->has_variables;
         if (has_params && known == NULL) {
             TRY(read_params(s, p, values, of->n_params));
