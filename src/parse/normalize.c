@@ -25,6 +25,7 @@ enum { MARK_TOKEN_END = 0xff, MARK_VALUE = 0xfe, MARK_BODY = 0xfd };
 typedef struct Output {
     StrBuf *text;   /* NULL: only the fingerprint is wanted */
     StrBuf *tokens; /* gets the hashed bytes; may be NULL */
+    bool keeps_comments;
     uint64_t last_param;
     uint64_t hash; /* of the blocks before `block` */
     size_t filled;
@@ -126,11 +127,13 @@ static void hash_semicolons(Pass *p)
     }
 }
 
-/* Writes what lies between the last token and `begin`: white space as it is, or one blank if there are comments. */
+/* Writes what lies between the last token and `begin`. If it has comments that are not kept, it becomes one blank. */
 static void write_gap(Pass *p, size_t begin)
 {
     const Str gap = {p->scanner.text + p->written, begin - p->written};
-    if (p->written > 0 || p->body_depth > 0) {
+    if (p->out->keeps_comments) {
+        strbuf_append(p->out->text, gap.p, gap.len);
+    } else if (p->written > 0 || p->body_depth > 0) {
         const Str shown = str_trim(gap).len == 0 ? gap : STR_LIT(" ");
         strbuf_append(p->out->text, shown.p, shown.len);
     }
@@ -365,7 +368,7 @@ static void run(Output *out, Str text, unsigned body_depth, bool unparsed)
         p.before_last = p.last;
         p.last = t;
     }
-    if (body_depth > 0 && out->text != NULL) {
+    if (out->text != NULL && (body_depth > 0 || out->keeps_comments)) {
         write_gap(&p, text.len);
     }
 }
@@ -385,17 +388,19 @@ static uint64_t highest_param(Str text)
     return highest;
 }
 
-static void write_text(Str text, bool unparsed, StrBuf *to)
+typedef enum TextForm { FORM_PLAIN, FORM_WITH_COMMENTS, FORM_UNPARSED } TextForm;
+
+static void write_text(Str text, TextForm form, StrBuf *to)
 {
-    Output out = {.text = to, .last_param = highest_param(text)};
-    run(&out, text, 0, unparsed);
+    Output out = {.text = to, .keeps_comments = form == FORM_WITH_COMMENTS, .last_param = highest_param(text)};
+    run(&out, text, 0, form == FORM_UNPARSED);
 }
 
 /* A URI can stand where SQL has no literal: in double quotes, or in the body of a routine of another language. */
-static void write_shown(Str text, bool is_unparsed, StrBuf *out)
+static void write_shown(Str text, TextForm form, StrBuf *out)
 {
     const size_t from = out->len;
-    write_text(text, is_unparsed, out);
+    write_text(text, form, out);
     if (out->len > from) {
         out->len = from + hide_connection_secrets(out->p + from, out->len - from, TEXT_IS_SQL);
         out->p[out->len] = '\0';
@@ -404,12 +409,17 @@ static void write_shown(Str text, bool is_unparsed, StrBuf *out)
 
 void normalize_text(Str text, StrBuf *out)
 {
-    write_shown(text, false, out);
+    write_shown(text, FORM_PLAIN, out);
+}
+
+void normalize_commented_text(Str text, StrBuf *out)
+{
+    write_shown(text, FORM_WITH_COMMENTS, out);
 }
 
 void normalize_unparsed_text(Str text, StrBuf *out)
 {
-    write_shown(text, true, out);
+    write_shown(text, FORM_UNPARSED, out);
 }
 
 uint64_t normalize_tokens(Str text, StrBuf *out)
@@ -417,6 +427,7 @@ uint64_t normalize_tokens(Str text, StrBuf *out)
     Output output;
     output.text = NULL;
     output.tokens = out;
+    output.keeps_comments = false;
     output.last_param = output.hash = output.filled = 0;
     run(&output, text, 0, false);
     hash_block(&output);

@@ -28,6 +28,9 @@ uint64_t normalize_tokens(Str text, StrBuf *out);
 /* Appends the normalized form of a text that the parser has accepted. The caller checks out->failed. */
 void normalize_text(Str text, StrBuf *out);
 
+/* Does the same, but leaves the comments in the text. */
+void normalize_commented_text(Str text, StrBuf *out);
+
 /* Appends the normalized form of arbitrary bytes, such as a text that the parser has refused. Where a value ends cannot
  * be known in such a text, so one $n stands for everything from the first quote, malformed token or word after PASSWORD
  * on. */

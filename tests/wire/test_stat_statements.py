@@ -45,7 +45,7 @@ def literals_and_parameters_share_an_entry():
     admin.query("create table t (a int primary key, b text)")
     reset()
     for i in range(-2, 3):
-        admin.query(f"insert into t values ({i}, 'secret {i}') /* secret */")
+        admin.query(f"insert into t values ({i}, 'secret {i}')")
     admin.query("INSERT  INTO T VALUES (7, null); select * from t where a > 0")
     assert web.query(server, "insert into t values ($1, $2)", [8, "x"]).status == 200
     assert sqlstate(admin, "insert into t values (8, 'again')") == "23505"
@@ -56,6 +56,21 @@ def literals_and_parameters_share_an_entry():
         "insert into t values ($1, $2)": "7 7", "select * from t where a > $1": "1 3", "copy t to stdout": "1 7",
         "create role ann login password $1": "1 0", "prepare p as select a from t limit $1": "2 3"}
     assert entries("wal_records > 0, wal_bytes > 0, shared_blks_hit > 0")["insert into t values ($1, $2)"] == "t t t"
+
+
+def queries_keep_their_comments():
+    reset()
+    admin.query("/* page:cart */ select 'secret', /* second */ 2 -- by:shop")
+    admin.query("/* page:other */ select 'secret', 3")
+    admin.query("select 1 as linked /* postgres://ann:secret@host/shop */")
+    admin.query("create role bob password 'secret' /* secret */")
+    older = server.connect()
+    older.query("set compatibility_level = '0.5'")
+    older.query("/* secret */ select 1 as older")
+    found = entries()
+    assert found["/* page:cart */ select $1, /* second */ $2 -- by:shop"] == "2"
+    assert len(found) == 5 and not any("secret" in text for text in found), found
+    assert rows("select rustdb_statement_plan(userid, queryid) from pg_stat_statements where query ~ '^/. page:cart'")
 
 
 def times_add_up():
@@ -194,6 +209,7 @@ with Server(sys.argv[1], "--set", "pg_stat_statements.max=100") as server:
     admin = server.connect()
     tap.run(
         literals_and_parameters_share_an_entry,
+        queries_keep_their_comments,
         times_add_up,
         a_portal_counts_once_however_it_is_read,
         counts_are_exact_beside_readers_and_evictions,

@@ -10,6 +10,7 @@
 #include <xxhash.h>
 
 #include "session/core.h"
+#include "settings/compatibility.h"
 
 static const CountKind TALLIED[USAGE_COUNTS] = {
     [USAGE_PAGES_HIT] = COUNT_PAGES_HIT,   [USAGE_PAGES_READ] = COUNT_PAGES_READ,
@@ -106,10 +107,14 @@ static inline StatementKey key_of(Session *s, Statement *st, bool is_nested)
         .fingerprint = fingerprint_of(s, st), .role = s->role, .database = s->view.database, .is_nested = is_nested};
 }
 
+/* Applications name the origin of a query in a comment. Those of other statements may lie beside a password. */
 static void add_to_table(Session *s, const Statement *st, const StatementKey *key, const StatementSums *sums)
 {
     const size_t entries_max = (size_t)server_setting(s->engine->settings, SETTING_pg_stat_statements_max).i;
-    statement_table_add(&s->engine->stats.statements, &s->own->stats.buffer, key, st->text, sums, entries_max);
+    const StatementText text = {.sql = st->text,
+                                .keeps_comments = st->tree != NULL && tree_is_planned(st->tree) &&
+                                                  setting_has_behavior(s->settings, BEHAVIOR_query_comments)};
+    statement_table_add(&s->engine->stats.statements, &s->own->stats.buffer, key, text, sums, entries_max);
 }
 
 static inline void count_execution(Session *s, Statement *st, bool is_nested, const StatementUsage *usage)

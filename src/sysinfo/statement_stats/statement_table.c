@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
+#include "parse/catalog_path.h"
 #include "parse/normalize.h"
 
 enum {
@@ -337,12 +338,25 @@ void statement_table_done(StatementTable *t)
     mutex_done(&t->mutex);
 }
 
-/* A text that is cut within a literal does not scan from there on, and that part is not shown. */
-static StatementEntry *new_entry(Budget *budget, const StatementKey *key, Str text)
+/*
+ * A text that is cut within a literal does not scan from there on, and that part is not shown. The comment that asks for
+ * the catalog's path is left out, since is_polling looks for what follows it.
+ */
+static void show_text(StatementText text, StrBuf *out)
+{
+    const Str head = {text.sql.p, utf8_clip(text.sql.p, text.sql.len, NORMALIZED_BYTES_MAX)};
+    if (text.keeps_comments && !text_asks_for_catalog_path(head)) {
+        normalize_commented_text(head, out);
+    } else {
+        normalize_text(head, out);
+    }
+}
+
+static StatementEntry *new_entry(Budget *budget, const StatementKey *key, StatementText text)
 {
     StrBuf shown;
     strbuf_init(&shown, budget);
-    normalize_text((Str){text.p, utf8_clip(text.p, text.len, NORMALIZED_BYTES_MAX)}, &shown);
+    show_text(text, &shown);
     const size_t len = utf8_clip(shown.p, shown.len, STATEMENT_TEXT_BYTES_MAX);
     StatementEntry *entry = shown.failed ? NULL : mem_alloc0(budget, sizeof *entry + len);
     if (entry != NULL) {
@@ -372,7 +386,7 @@ static bool insert_locked(StatementTable *t, StatementEntry *entry, size_t entri
     return true;
 }
 
-void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, Str text,
+void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, StatementText text,
                          const StatementSums *sums, size_t entries_max)
 {
     StatementEntry *spare = NULL;

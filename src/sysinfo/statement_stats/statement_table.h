@@ -71,12 +71,17 @@ void statement_sums_add(StatementSums *sums, const StatementUsage *usage);
 /* Adds one duration to the count, total, minimum, maximum and sum of squares. */
 void statement_times_add(StatementTimes *times, uint64_t us);
 
+typedef struct StatementText {
+    Str sql;
+    bool keeps_comments;
+} StatementText;
+
 /*
  * Adds sums to the entry of a key and gives `b`, which may be NULL, a place for it. A new entry gets the normalized
  * form of `text`, and evicts others when there are `entries_max`. Without memory the sums are lost, and nothing else.
  * Sums without a buffer are those of an earlier run or of another node, which statement_table_take_top leaves out.
  */
-void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, Str text,
+void statement_table_add(StatementTable *t, StatementBuffer *b, const StatementKey *key, StatementText text,
                          const StatementSums *sums, size_t entries_max);
 
 /* Copies all entries into cx->arena, including what the buffers hold. Their texts are empty unless `with_texts`. */
