@@ -73,9 +73,10 @@ static Status send_copy_end(void *owner, Lsn gate, Error *err)
     return reply_copy_done(queue_of(owner), gate, err);
 }
 
+/* The limit is that of connection_flush. With a lower one, steps that can send nothing would follow each other at once. */
 static bool has_room(void *owner)
 {
-    return outq_queued_bytes(queue_of(owner)) < SEND_BYTES;
+    return outq_queued_bytes(queue_of(owner)) < QUEUED_BYTES_MAX;
 }
 
 static const ReplOutput OUTPUT = {send_columns,   send_row,      send_complete, send_copy_begin,
