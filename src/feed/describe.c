@@ -5,7 +5,8 @@
 #include "feed/feed_int.h"
 
 enum { COLUMN_IN_KEY = 1, COLUMN_IN_IDENTITY = 2, COLUMN_GENERATED = 4, COLUMN_HAS_TEXT = 8, COLUMN_NOT_NULL = 16 };
-enum { TABLE_HAS_KEY = 1, TABLE_IS_PERMANENT = 2 };
+/* A table's flags and its owner share one number. Earlier releases ignore all but its two lowest bits. */
+enum { TABLE_HAS_KEY = 1, TABLE_IS_PERMANENT = 2, TABLE_HAS_ROW_SECURITY = 4, TABLE_OWNER_SHIFT = 8 };
 
 /* ---- encoding ---- */
 
@@ -119,7 +120,9 @@ static Status put_head(const Encoding *e)
     put_number(e->out, rel->is_partition && n > 0 ? ancestors[n - 1] : rel->oid);
     strbuf_putc(e->out, rel->partitioning != NULL ? 'p' : rel->kind);
     strbuf_putc(e->out, e->identity);
-    put_number(e->out, (e->key != NULL ? TABLE_HAS_KEY : 0u) | (is_permanent_table(rel) ? TABLE_IS_PERMANENT : 0u));
+    const unsigned flags = (e->key != NULL ? TABLE_HAS_KEY : 0u) | (is_permanent_table(rel) ? TABLE_IS_PERMANENT : 0u) |
+                           (rel->row_security ? TABLE_HAS_ROW_SECURITY : 0u);
+    put_number(e->out, (uint64_t)rel->owner << TABLE_OWNER_SHIFT | flags);
     put_name(e->out, schema.oid != 0 ? schema.name : "");
     put_name(e->out, rel->name);
     put_number(e->out, n);
@@ -191,6 +194,32 @@ static Status take_lists(Ctx *cx, Arena *arena, Input *in, FeedTable *t)
     return ST_OK;
 }
 
+/* Reads what precedes the names. */
+static void take_head(Input *in, Described *d)
+{
+    FeedTable *t = &d->table;
+    t->oid = (Oid)take_number(in);
+    t->root = (Oid)take_number(in);
+    t->kind = (char)take_byte(in);
+    t->identity = (char)take_byte(in);
+    const uint64_t flags = take_number(in);
+    t->has_key = (flags & TABLE_HAS_KEY) != 0;
+    t->has_row_security = (flags & TABLE_HAS_ROW_SECURITY) != 0;
+    t->owner = (Oid)(flags >> TABLE_OWNER_SHIFT);
+    d->is_permanent = (flags & TABLE_IS_PERMANENT) != 0;
+}
+
+bool description_has_same_schema(Str a, Str b)
+{
+    Input rest_a = input_of(a), rest_b = input_of(b);
+    Described x, y;
+    take_head(&rest_a, &x);
+    take_head(&rest_b, &y);
+    return x.table.oid == y.table.oid && x.table.root == y.table.root && x.table.kind == y.table.kind &&
+           x.table.identity == y.table.identity && x.table.has_key == y.table.has_key && x.is_permanent == y.is_permanent &&
+           str_eq((Str){rest_a.at, (size_t)(rest_a.end - rest_a.at)}, (Str){rest_b.at, (size_t)(rest_b.end - rest_b.at)});
+}
+
 Status description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out)
 {
     Described *d = ARENA_NEW(arena, Described);
@@ -201,13 +230,7 @@ Status description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const D
     Input in = input_of((Str){copy, bytes.len});
     FeedTable *t = &d->table;
     t->id = id;
-    t->oid = (Oid)take_number(&in);
-    t->root = (Oid)take_number(&in);
-    t->kind = (char)take_byte(&in);
-    t->identity = (char)take_byte(&in);
-    const uint64_t flags = take_number(&in);
-    t->has_key = (flags & TABLE_HAS_KEY) != 0;
-    d->is_permanent = (flags & TABLE_IS_PERMANENT) != 0;
+    take_head(&in, d);
     t->schema = take_name(&in);
     t->name = take_name(&in);
     TRY(take_lists(cx, arena, &in, t));

@@ -54,6 +54,8 @@ typedef struct FeedTable {
     char kind;     /* 'r', 'p' (only in FEED_TRUNCATE and FEED_SCHEMA), 'm' */
     char identity; /* pg_class.relreplident: 'd', 'n', 'f', 'i' */
     bool has_key;  /* a primary key */
+    bool has_row_security;
+    Oid owner; /* 0 in a description that an earlier release has written */
     uint16_t n_columns;
     const FeedColumn *columns; /* those not dropped, by attnum */
     uint32_t n_ancestors;

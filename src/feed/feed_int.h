@@ -212,6 +212,8 @@ static inline bool is_permanent_table(const CatRelation *rel)
 }
 /* Appends the stored form of the table's present description. */
 STATUS description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out);
+/* Returns whether two stored descriptions are equal but for the owner and row-level security. */
+bool description_has_same_schema(Str a, Str b);
 /* Decodes a description into `arena`, copying the bytes. Fails with XX001 if they are malformed. */
 STATUS description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out);
 

@@ -29,7 +29,7 @@ Status feed_capture_alter(FeedCapture *c, const CatRelation *rel, unsigned flags
 
 static bool is_same(const Description *a, const Description *b)
 {
-    return a != NULL && str_eq((Str){a->bytes, a->len}, (Str){b->bytes, b->len});
+    return a != NULL && description_has_same_schema((Str){a->bytes, a->len}, (Str){b->bytes, b->len});
 }
 
 /* A table that has just ceased to be captured gets a last event, by which readers notice it. */

@@ -28,7 +28,7 @@ const OutputPlugin *output_plugin_named(Str name)
 typedef struct TableRights {
     FeedAccess *access;
     Lsn checked_for; /* the position of the last transaction for which they were checked */
-    bool is_dropped;
+    bool is_dropped, has_warned;
 } TableRights;
 
 static void forget_rights(Decoder *d)
@@ -61,7 +61,7 @@ static Status rights_on(Decoder *d, Oid table, TableRights **out_rights)
 }
 
 /* Nobody can be given rights on a dropped table, so an error would stop the slot for good. */
-static Status check_rights(Decoder *d, Oid table, const FeedTable *changed, TableRights *rights)
+static Status check_rights(Decoder *d, Oid table, TableRights *rights)
 {
     Status st = rights->access == NULL ? feed_access_new(d->session, &table, 1, &rights->access) : ST_OK;
     st = st == ST_OK ? feed_access_check(rights->access) : st;
@@ -71,9 +71,19 @@ static Status check_rights(Decoder *d, Oid table, const FeedTable *changed, Tabl
     }
     err_clear(d->cx->err);
     rights->is_dropped = true;
-    session_notice(d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
-                   "Only a superuser receives the changes of a table that has been dropped.",
-                   "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
+    return ST_OK;
+}
+
+/* The grants and policies of a dropped table are gone, so only what its description tells can allow a change. */
+static Status authorize_dropped(Decoder *d, const FeedTable *changed, TableRights *rights, bool *out_visible)
+{
+    TRY(feed_access_to_dropped(d->session, changed, out_visible));
+    if (!*out_visible && !rights->has_warned) {
+        rights->has_warned = true;
+        session_notice(d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
+                       "The table has been dropped, and with it the privileges and policies by which the role could read it.",
+                       "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
+    }
     return ST_OK;
 }
 
@@ -87,11 +97,14 @@ Status decoder_authorize(Decoder *d, Oid table, FeedChange *io_change, bool *out
     TRY(rights_on(d, table, &rights));
     ASSERT(rights != NULL);
     if (!rights->is_dropped && rights->checked_for.v != d->commit->position.v) {
-        TRY(check_rights(d, table, io_change->table, rights));
+        TRY(check_rights(d, table, rights));
+    }
+    if (rights->is_dropped) {
+        return authorize_dropped(d, io_change->table, rights, out_visible);
     }
     FeedChange asked = *io_change;
     asked.named = table;
-    return rights->is_dropped ? ST_OK : feed_access_filter(rights->access, &asked, io_change, out_visible);
+    return feed_access_filter(rights->access, &asked, io_change, out_visible);
 }
 
 /* ---- for plugins ---- */

@@ -6,6 +6,7 @@
  */
 #include "bind/derive/walk.h"
 #include "catalog/rights/policy.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "logical/feed_access.h"
@@ -125,6 +126,20 @@ Status feed_access_check(FeedAccess *a)
     a->role = s->role;
     a->definitions = definitions;
     a->own_definitions = s->own->reads.own_definitions;
+    return ST_OK;
+}
+
+Status feed_access_to_dropped(Session *s, const FeedTable *table, bool *out_may)
+{
+    const HeapValue no_grants = {.state = HEAP_NULL};
+    const CatSecured object = {.kind = 'r', .oid = table->oid, .owner = table->owner, .acl = &no_grants};
+    CatObject role;
+    AclMode allowed = 0;
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
+    if (table->owner != 0 && (role.bypass_rls || !table->has_row_security)) {
+        TRY(catalog_rights(&s->cx, &s->view, &object, s->role, ACL_SELECT, &allowed, NULL));
+    }
+    *out_may = allowed == ACL_SELECT;
     return ST_OK;
 }
 

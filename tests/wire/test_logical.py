@@ -6,6 +6,7 @@ test_logical_postgres.py compares the messages with PostgreSQL's.
 """
 import base64
 import contextlib
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -295,6 +296,24 @@ def acknowledging_keepalives_writes_nothing() -> None:
     wait_until(has_settled, "the log stops growing")
 
 
+def a_client_that_does_not_read_costs_no_processor_time() -> None:
+    def processor_ticks() -> int:
+        fields = pathlib.Path(f"/proc/{shared.process.pid}/stat").read_text(encoding="utf-8").split()
+        return int(fields[13]) + int(fields[14])
+
+    def is_quiet() -> bool:
+        before = processor_ticks()
+        time.sleep(1)
+        return processor_ticks() - before < 5
+
+    c = fresh()
+    create(c)
+    c.query("insert into t select i, repeat('x', 1000) from generate_series(1, 20000) i")  # more than sockets hold
+    stream = Stream(replication(), "s", PLAIN)
+    wait_until(is_quiet)
+    assert len(text_of(stream, c)) == 20000
+
+
 def a_silent_client_is_asked_and_then_dropped() -> None:
     c = fresh()
     create(c)
@@ -379,6 +398,20 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     assert "42501" in refusal(stream.until, now(c))
     audited = "select statement from rustdb_audit where role = 'follower' and class = 'admin' and object = 's'"
     assert [(line or "").split()[0] for line, in cells(c, audited)] == ["select", *["START_REPLICATION"] * 2]
+
+
+def changes_of_a_dropped_table_go_to_who_could_read_it_without_a_grant() -> None:
+    c = fresh()
+    c.query("create role maker login replication; create role stranger login replication; "
+            "create role reads_all login replication in role pg_readonly; "
+            "create role exempt login replication bypassrls in role pg_read_all_data")
+    create(c)
+    c.query("insert into t values (1); alter table t owner to maker; insert into t values (2); "
+            "alter table t enable row level security; insert into t values (3); drop table t")
+    for role, ids in (("stranger", []), ("maker", [2]), ("reads_all", [1, 2]), ("exempt", [1, 2, 3])):
+        sent = cells(shared.connect(role), "select substring(data from 'id.integer.:(.)') from "
+                     "pg_logical_slot_peek_changes('s', null, null) where data ~ 'INSERT'")
+        assert sent == [[str(i)] for i in ids], (role, sent)
 
 
 def policies_judge_rows_of_which_values_are_missing() -> None:
@@ -528,9 +561,11 @@ with server.Server(PROGRAM) as shared:
             a_snapshot_and_its_stream_have_each_row_once, creation_waits_for_writers_and_can_be_cancelled,
             each_change_has_its_own_position_and_a_stream_resumes_at_any,
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,
+            a_client_that_does_not_read_costs_no_processor_time,
             a_silent_client_is_asked_and_then_dropped, a_stream_follows_its_publication_as_it_was,
             a_dropped_type_does_not_stop_a_binary_stream, a_function_in_the_select_list_runs_only_for_a_row,
             rights_and_policies_hold_for_each_transaction, policies_judge_rows_of_which_values_are_missing,
+            changes_of_a_dropped_table_go_to_who_could_read_it_without_a_grant,
             the_policies_of_a_root_get_whole_rows_of_its_partitions, idle_streams_and_feeds_keep_no_large_row,
             a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
             a_slot_that_nobody_reads_is_lost_and_says_so, a_table_that_returns_to_its_publication_is_described_again)
