@@ -27,7 +27,7 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 #define EXTENSION(name, first, blocks, parts) IF_##parts(&name##_contrib.part, )
 #include "types/extensions/extensions.def"
 #undef EXTENSION
-        &SUBSCRIBER_PART, &SCHEDULED_BACKUPS_PART, &SOURCES_PART, &TS_STAT_PART,     &SEALED_FILES_PART,
+        &SUBSCRIBER_PART, &SCHEDULED_BACKUPS_PART, &SOURCES_PART, &TS_STAT_PART, &TS_REWRITE_PART,     &SEALED_FILES_PART,
         &TABLE_XML_PART,  &MAINTENANCE_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,

@@ -1,6 +1,6 @@
 /*
  * contrib/contrib.h: the parts of built-in extensions that need the catalog, the executor or a session.
- * ts_stat and query_to_xml, which run a query, are here too.
+ * ts_stat, ts_rewrite and query_to_xml, which run a query, are here too.
  */
 #ifndef RDB_CONTRIB_CONTRIB_H
 #define RDB_CONTRIB_CONTRIB_H
@@ -9,7 +9,7 @@
 #include "session/routine.h"
 
 extern const Language C_LANGUAGE;
-extern const EnginePart TABLE_XML_PART, TS_STAT_PART;
+extern const EnginePart TABLE_XML_PART, TS_REWRITE_PART, TS_STAT_PART;
 
 /* What the folder of an extension defines, as NAME_contrib. */
 typedef struct Contrib {

@@ -2,6 +2,7 @@ contrib_sources = files(
   'language.c',
   'table_xml.c',
   'text_rows.c',
+  'ts_rewrite.c',
   'ts_stat.c',
   'validator.c',
 )

@@ -134,6 +134,7 @@ types_sources = files(
   'search/query_fn.c',
   'search/query_parse.c',
   'search/rank.c',
+  'search/rewrite.c',
   'search/stems.c',
   'search/tokens.c',
   'search/vector.c',

@@ -277,8 +277,8 @@ static uint64_t size_rank(Str query)
     return (uint64_t)ts_count(query) << 32 | bytes;
 }
 
-/* PostgreSQL's checksum of an operand: it uses the table of the reflected CRC-32, but shifts to the left. */
-static uint32_t checksum(Str lexeme)
+/* It uses the table of the reflected CRC-32, but shifts to the left. */
+uint32_t ts_checksum(Str lexeme)
 {
     const uint32_t polynomial = 0xedb88320;
     uint32_t sum = UINT32_MAX;
@@ -295,7 +295,7 @@ static uint32_t checksum(Str lexeme)
 /* Kinds, distances and checksums, which are signed, all descend. */
 static uint64_t item_rank(const TsNode *item)
 {
-    const uint32_t detail = item->kind == TS_OPERAND ? checksum(item->lexeme) ^ 1u << 31 : item->distance;
+    const uint32_t detail = item->kind == TS_OPERAND ? ts_checksum(item->lexeme) ^ 1u << 31 : item->distance;
     return ~((uint64_t)item->kind << 32 | detail);
 }
 

@@ -102,6 +102,11 @@ TS_FUNCTION(contained)
     return contains(c, 1);
 }
 
+TS_FUNCTION(rewrite)
+{
+    return ts_rewrite(c->fx, ts_arg(c, 0), ts_arg(c, 1), ts_arg(c, 2), &c->result);
+}
+
 static Status from_text(TsCall *c, TsSyntax syntax)
 {
     const TsLanguage *language = NULL;
@@ -143,6 +148,6 @@ TS_ORDER_KERNELS(TSQUERY_OPS)
 KERNEL_LIST(search_query_kernel_list, TS_ORDER_ROWS("tsquery"), K("tsquerysend", k_send), K("tsquery_and", k_both),
             K("tsquery_or", k_either), K("tsquery_phrase", k_followed), K("tsquery_phrase_distance", k_followed),
             K("tsquery_not", k_negated), K("tsquery_numnode", k_count_nodes), K("tsquerytree", k_query_tree),
-            K("tsq_mcontains", k_contains), K("tsq_mcontained", k_contained),
+            K("tsq_mcontains", k_contains), K("tsq_mcontained", k_contained), K("tsquery_rewrite", k_rewrite, .since_format = 7),
             TS_CONFIG_ROWS("to_tsquery", k_from_operators), TS_CONFIG_ROWS("plainto_tsquery", k_from_plain),
             TS_CONFIG_ROWS("phraseto_tsquery", k_from_phrase), TS_CONFIG_ROWS("websearch_to_tsquery", k_from_web))

@@ -222,6 +222,8 @@ STATUS ts_new_node(FnCtx *fx, TsNode node, const TsNode **out);
 STATUS ts_put_query(FnCtx *fx, const TsNode *root, StrBuf *out);
 /* Fails with 22023 unless the distance of a phrase operator is between 0 and TS_DISTANCE_MAX. */
 STATUS ts_check_distance(FnCtx *fx, int64_t distance);
+/* Returns PostgreSQL's checksum of an operand, by which it orders queries. */
+uint32_t ts_checksum(Str lexeme);
 
 /* Text that is being read as a vector or a query. */
 typedef struct TsScanner {
@@ -242,6 +244,14 @@ typedef struct TsLanguage TsLanguage;
 /* Parses `text` in the given syntax into a stored tsquery. Operands are normalized with the configuration `language`,
  * or taken as lexemes unchanged if it is NULL. */
 STATUS ts_parse_query(TsCall *c, const TsLanguage *language, TsSyntax syntax, Str text, Str *out);
+
+/* ---- rewrite.c ---- */
+
+/* Replaces each occurrence of `target` in `query` by `substitute`, or removes it if that is empty. All three are stored
+ * queries. The result is `query` itself if that or the target is empty. */
+STATUS ts_rewrite(FnCtx *fx, Str query, Str target, Str substitute, Str *out);
+/* Sorts the operands of each chain of AND or OR in a stored query, as ts_rewrite does before it searches. */
+STATUS ts_sort_query(FnCtx *fx, Str query, Str *out);
 
 /* ---- match.c ---- */
 
