@@ -20,6 +20,7 @@ typedef struct Native {
     const char *args;
     bool is_trigger;
     NativeFunction *run;
+    bool checks_columns; /* it may return a set without a column definition list, and fails if it needs one */
 } Native;
 
 /* Returns argument `i` of the call, which is a text. */
@@ -33,6 +34,9 @@ static inline Status native_return_text(Session *s, RoutineCall *call, Str text)
 {
     return routine_return_value(s, call, &(ExprParam){.value.str = strview_make(text.p, (uint32_t)text.len)});
 }
+
+/* Fails with 0A000, for a call that returns records and has no column definition list. */
+Status native_refuse_no_columns(Session *s);
 
 /* ---- text_rows.c: tablefunc passes values as texts, so that a column may have any type. p NULL is NULL. ---- */
 

@@ -58,6 +58,12 @@ static Status compile(Session *s, Routine *r)
                : err_set(&s->error, ST_UNDEFINED_FUNCTION, "there is no built-in function named \"%s\"", r->source.p);
 }
 
+Status native_refuse_no_columns(Session *s)
+{
+    return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                   "function returning record called in context that cannot accept type record");
+}
+
 static Status call_native(Session *s, RoutineCall *call)
 {
     const Routine *r = call->routine;
@@ -71,9 +77,8 @@ static Status call_native(Session *s, RoutineCall *call)
             return ST_OK;
         }
     }
-    if (r->returns_set && r->n_columns == 0) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                       "function returning record called in context that cannot accept type record");
+    if (r->returns_set && r->n_columns == 0 && !native->checks_columns) {
+        return native_refuse_no_columns(s);
     }
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY}, &f));
     return frame_pop(f, native->run(s, f, call));

@@ -28,6 +28,15 @@ def a_link_commits_by_itself():
     fails(c, "select dblink_exec('a', 'select 1')", "2F003")
 
 
+def a_command_needs_no_column_definition_list():
+    c = connect()
+    c.query("do $$ begin perform dblink('a', 'begin read only'); end $$")
+    fails(c, "select dblink_exec('a', 'create table refused ()')", "25006")
+    expect(c, "select dblink('a', 'rollback'), to_json(dblink('reset all'))", '(ROLLBACK)|{"status":"RESET"}')
+    fails(c, "select dblink('a', 'select 1')", "0A000")
+    expect(c, "select dblink_send_query('a', 'reset all'); select dblink_get_result('a')", "(RESET)")
+
+
 def rows_take_the_types_of_the_call():
     c = connect()
     expect(c, "select * from dblink('select 1.26, array[1, 2], $$é$$') t (a numeric(3, 1), b int[], c char(2))",
@@ -186,7 +195,8 @@ if __name__ == "__main__":
     with Server(sys.argv[1]) as SERVER:
         HERE = f"host={SERVER.folder} port={SERVER.port} user=postgres dbname=postgres"
         SERVER.sql("create extension dblink")
-        tap.run(a_link_commits_by_itself, rows_take_the_types_of_the_call, errors_keep_their_sqlstate_or_become_notices,
+        tap.run(a_link_commits_by_itself, a_command_needs_no_column_definition_list,
+                rows_take_the_types_of_the_call, errors_keep_their_sqlstate_or_become_notices,
                 names_are_kept_until_the_session_ends, cursors_share_a_transaction, a_query_runs_in_the_background,
                 a_cancel_reaches_the_remote_statement, a_large_result_spills, only_a_superuser_lends_the_servers_access,
                 passwords_stay_out_of_the_log_and_the_statistics, statements_are_written_for_a_row)

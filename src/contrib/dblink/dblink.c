@@ -22,7 +22,7 @@ static Status register_validator(Ctx *cx, Engine *e)
 
 #define NATIVE(function, signature)                                                                                    \
     {                                                                                                                  \
-#function, signature, false, function                                                                          \
+#function, signature, false, function, true                                                                    \
     }
 /* Four forms: with and without the name of a connection, and with and without fail_on_error. */
 #define ALL_FORMS(function, arguments, result)                                                                         \

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "contrib/dblink/dblink.h"
+#include "types/array/record.h"
 #include "session/core.h"
 
 enum { MESSAGE_HEADER_BYTES = 1 + sizeof(uint32_t), ROW_ARENA_BYTES = 4096 };
@@ -218,6 +219,9 @@ static Status begin_rows(Reader *r, Str description)
     if (r->call == NULL) {
         return ST_OK;
     }
+    if (r->call->routine->n_columns == 0) {
+        return native_refuse_no_columns(r->s);
+    }
     routine_return_nothing(r->call);
     if (!remote_is_broken(r->link->remote)) {
         adopt_styles(r->link->remote->client, &r->facts);
@@ -247,11 +251,29 @@ static Status end_statement(Reader *r, Str body)
     return ST_OK;
 }
 
+/* Without a column definition list the row describes itself. Its column has the name that PostgreSQL gives it. */
+static Status return_status_record(Reader *r)
+{
+    const ValueType type = value_type_of(OID_TEXT);
+    const StrView tag = strview_make(r->outcome.tag, (uint32_t)strlen(r->outcome.tag));
+    StrBuf record;
+    strbuf_init(&record, &r->s->budget);
+    record_begin(1, true, &record);
+    record_put(&type, "status", &tag, &record);
+    const Status st =
+        record.failed ? ctx_nomem(&r->s->cx, record.len) : native_return_text(r->s, r->call, strbuf_str(&record));
+    strbuf_done(&record);
+    return st;
+}
+
 /* A command's result is its tag, as one row of one text column. */
 static Status return_tag(Reader *r)
 {
     const Routine *routine = r->call->routine;
     routine_return_nothing(r->call);
+    if (routine->n_columns == 0) {
+        return return_status_record(r);
+    }
     if (routine->n_columns != 1 || routine->column_types[0].oid != OID_TEXT) {
         const Status st = refuse_row_type(r->s);
         err_detail(&r->s->error, "The result of a command is one column of type text.");

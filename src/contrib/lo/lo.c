@@ -62,4 +62,4 @@ static Status lo_manage(Session *s, Frame *f, RoutineCall *call)
     return frame_query(s, NULL, sql, NULL, NULL, NULL);
 }
 
-const Contrib lo_contrib = {.natives = (const Native[]){{"lo_manage", "", true, lo_manage}, {0}}};
+const Contrib lo_contrib = {.natives = (const Native[]){{"lo_manage", "", true, .run = lo_manage}, {0}}};

@@ -41,4 +41,4 @@ static Status moddatetime(Session *s, Frame *f, RoutineCall *call)
     return type_in(&fx, &c->value_type, STR_LIT("now"), t->arena, &row[c->attnum - 1].value);
 }
 
-const Contrib moddatetime_contrib = {.natives = (const Native[]){{"moddatetime", "", true, moddatetime}, {0}}};
+const Contrib moddatetime_contrib = {.natives = (const Native[]){{"moddatetime", "", true, .run = moddatetime}, {0}}};

@@ -583,5 +583,5 @@ const Contrib pg_cron_contrib = {
     .part.release = release,
     .part.definitions_changed = look_again,
     .part.name_changed = cron_name_changed,
-    .natives = (const Native[]){{"cron_job_changes", "", true, cron_job_changes}, {0}},
+    .natives = (const Native[]){{"cron_job_changes", "", true, .run = cron_job_changes}, {0}},
 };

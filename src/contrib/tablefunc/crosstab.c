@@ -185,13 +185,13 @@ static Status crosstab_hash(Session *s, Frame *f, RoutineCall *call)
 
 NativeFunction connectby, connectby_ordered;
 static const Native natives[] = {
-    {"connectby_text", "tttti", false, connectby},
-    {"connectby_text", "ttttit", false, connectby},
-    {"connectby_text_serial", "ttttti", false, connectby_ordered},
-    {"connectby_text_serial", "tttttit", false, connectby_ordered},
-    {"crosstab", "t", false, crosstab},
-    {"crosstab", "ti", false, crosstab},
-    {"crosstab_hash", "tt", false, crosstab_hash},
+    {"connectby_text", "tttti", false, .run = connectby},
+    {"connectby_text", "ttttit", false, .run = connectby},
+    {"connectby_text_serial", "ttttti", false, .run = connectby_ordered},
+    {"connectby_text_serial", "tttttit", false, .run = connectby_ordered},
+    {"crosstab", "t", false, .run = crosstab},
+    {"crosstab", "ti", false, .run = crosstab},
+    {"crosstab_hash", "tt", false, .run = crosstab_hash},
     {0},
 };
 const Contrib tablefunc_contrib = {.natives = natives};
