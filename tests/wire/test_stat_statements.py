@@ -181,6 +181,10 @@ def the_extension_is_created_dumped_and_dropped():
     assert sqlstate(admin, "create extension pg_stat_statements version '1.3'") == "22023"
     admin.query("create extension pg_stat_statements with schema public")
     assert sqlstate(admin, "create extension pg_stat_statements") == "42710"
+    called, viewed = (admin.query(f"select * from {source} limit 1")[-1] for source in
+                      ("public.pg_stat_statements(showtext => false)", "pg_catalog.pg_stat_statements(false)"))
+    assert called.columns == viewed.columns and len(called.rows) == 1
+    assert rows("select dealloc >= 0 from public.pg_stat_statements_info()") == [("t",)]
     admin.query("create view slowest as select query from pg_stat_statements order by max_exec_time desc limit 3")
     admin.query("create database copy")
     client("psql", "-v", "ON_ERROR_STOP=1", "copy", text=client("pg_dump", "postgres"))
