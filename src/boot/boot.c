@@ -23,12 +23,12 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     static const Language *const languages[] = {&PLPGSQL_LANGUAGE, &C_LANGUAGE, NULL};
     static const EnginePart executor = {.index_methods = BUILTIN_METHODS};
     static const EnginePart *const parts[] = {
-        &executor,        &MONITOR_PART,           &LOGICAL_PART, &INCREMENTAL_PART, &DISTRIBUTED_PART,
+        &executor,          &MONITOR_PART,           &LOGICAL_PART,    &INCREMENTAL_PART, &DISTRIBUTED_PART,
 #define EXTENSION(name, first, blocks, parts) IF_##parts(&name##_contrib.part, )
 #include "types/extensions/extensions.def"
 #undef EXTENSION
-        &SUBSCRIBER_PART, &SCHEDULED_BACKUPS_PART, &SOURCES_PART, &TS_STAT_PART, &TS_REWRITE_PART,     &SEALED_FILES_PART,
-        &TABLE_XML_PART,  &MAINTENANCE_PART};
+        &SUBSCRIBER_PART,   &SCHEDULED_BACKUPS_PART, &SOURCES_PART,    &TS_STAT_PART,     &TS_REWRITE_PART,
+        &SEALED_FILES_PART, &TABLE_XML_PART,         &MAINTENANCE_PART};
     static const SessionModules modules = {.commands = commands,
                                            .copy = &COPY_OPS,
                                            .ddl = &DDL_OPS,

@@ -148,6 +148,7 @@ TS_ORDER_KERNELS(TSQUERY_OPS)
 KERNEL_LIST(search_query_kernel_list, TS_ORDER_ROWS("tsquery"), K("tsquerysend", k_send), K("tsquery_and", k_both),
             K("tsquery_or", k_either), K("tsquery_phrase", k_followed), K("tsquery_phrase_distance", k_followed),
             K("tsquery_not", k_negated), K("tsquery_numnode", k_count_nodes), K("tsquerytree", k_query_tree),
-            K("tsq_mcontains", k_contains), K("tsq_mcontained", k_contained), K("tsquery_rewrite", k_rewrite, .since_format = 7),
-            TS_CONFIG_ROWS("to_tsquery", k_from_operators), TS_CONFIG_ROWS("plainto_tsquery", k_from_plain),
-            TS_CONFIG_ROWS("phraseto_tsquery", k_from_phrase), TS_CONFIG_ROWS("websearch_to_tsquery", k_from_web))
+            K("tsq_mcontains", k_contains), K("tsq_mcontained", k_contained),
+            K("tsquery_rewrite", k_rewrite, .since_format = 7), TS_CONFIG_ROWS("to_tsquery", k_from_operators),
+            TS_CONFIG_ROWS("plainto_tsquery", k_from_plain), TS_CONFIG_ROWS("phraseto_tsquery", k_from_phrase),
+            TS_CONFIG_ROWS("websearch_to_tsquery", k_from_web))
