@@ -76,7 +76,7 @@ HARMLESS = {
         syslog_sequence_numbers syslog_split_messages"""),
     "Statistics": ("What is counted is always counted, and shown as it is at that moment.", """
         stats_fetch_consistency track_activities track_activity_query_size track_counts
-        track_functions track_io_timing track_wal_io_timing"""),
+        track_io_timing track_wal_io_timing"""),
     "The process": ("There is one process. It is not announced, and a service manager restarts it.", """
         bonjour bonjour_name cluster_name external_pid_file restart_after_crash update_process_title"""),
     "Quoting": ("Names are quoted only where they need it, which means the same in SQL. `pg_dump` sets this.", """

@@ -119,6 +119,7 @@ LIVE = {
     "log_file_mode": "Gives a new log file this file mode.",
     "log_filename": "Names the files of logging_collector, with the escapes of strftime.",
     "log_line_prefix": "Begins each line of the server log in PostgreSQL's stderr format.",
+    "track_functions": "Counts the calls and times of routines in pg_stat_user_functions.",
     "log_lock_waits": "Logs a wait that outlasts deadlock_timeout, with the holders of the lock.",
     "log_min_duration_sample": "Logs a sample of the statements that take this long; -1 turns that off.",
     "log_min_duration_statement": "Logs every statement that takes this long; -1 turns that off.",

@@ -173,7 +173,7 @@ static void pass(Engine *e)
     VEC_DONE(&busy);
 }
 
-/* ---- counts that no commit has removed: of relations whose creation was rolled back, or that replay has dropped ---- */
+/* ---- counts that no commit has removed: of dropped routines, and of relations that a rollback or replay has removed ---- */
 
 static Status forget_if_gone(Session *s, const TableCounts *v, size_t n)
 {
@@ -183,6 +183,7 @@ static Status forget_if_gone(Session *s, const TableCounts *v, size_t n)
         CatRow row = {0};
         TRY(ctx_poll(&s->cx));
         TRY(cat_find_one(&s->cx, &s->view, pg_class_oid_index, &key, 1, &row));
+        TRY(row.values == NULL ? cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row) : ST_OK);
         if (row.values == NULL) {
             table_counts_forget(s->engine, v[i].database, v[i].relation);
         }

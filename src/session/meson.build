@@ -93,6 +93,7 @@ session_sources = files(
   'reuse.c',
   'routine/cache.c',
   'routine/call.c',
+  'routine/call_counts.c',
   'routine/called.c',
   'routine/context.c',
   'routine/invoke.c',

@@ -130,6 +130,36 @@ COUNT_FN(xact_updated_in_place, in_transaction(r, RELATION_UPDATED_IN_PLACE))
 COUNT_FN(xact_moved, in_transaction(r, RELATION_MOVED))
 COUNT_FN(xact_deleted, in_transaction(r, RELATION_DELETED))
 
+/* ---- routines ---- */
+
+/* Gives one of the counts of a routine, or NULL if no call of it was counted. Times are in milliseconds. */
+static Status put_routine_count(SysRow *r, RelationCount kind, uint64_t calls, uint64_t count)
+{
+    CatRow row = {0};
+    TRY(calls > 0 ? sys_find(r, pg_proc_oid_index, sys_oid(r, 0), &row) : ST_OK);
+    if (kind == ROUTINE_CALLS) {
+        r->value.i64 = (int64_t)count;
+    } else {
+        r->value.f64 = (double)count / 1000;
+    }
+    return row.values != NULL ? ST_OK : sys_null(r);
+}
+
+#define ROUTINE_FNS(name, kind)                                                                                        \
+    SYS_FN(name)                                                                                                       \
+    {                                                                                                                  \
+        const TableCounts c = table(r);                                                                                \
+        return put_routine_count(r, kind, c.n[ROUTINE_CALLS], c.n[kind]);                                              \
+    }                                                                                                                  \
+    SYS_FN(xact_##name)                                                                                                \
+    {                                                                                                                  \
+        return put_routine_count(r, kind, in_transaction(r, ROUTINE_CALLS), in_transaction(r, kind));                  \
+    }
+
+ROUTINE_FNS(routine_calls, ROUTINE_CALLS)
+ROUTINE_FNS(routine_total_time, ROUTINE_TOTAL_US)
+ROUTINE_FNS(routine_self_time, ROUTINE_SELF_US)
+
 /* ---- databases ---- */
 
 static Store *store_of(const SysRow *r)
@@ -301,15 +331,26 @@ SYS_FN(reset_database)
     return ST_OK;
 }
 
-SYS_FN(reset_table)
+/* Resets the counts of the object that the argument names, if the catalog of this index has it. */
+static Status reset_object(SysRow *r, CatIndexNo by_oid)
 {
     CatRow row = {0};
     TRY(may_reset(r));
-    TRY(sys_find(r, pg_class_oid_index, sys_oid(r, 0), &row));
+    TRY(sys_find(r, by_oid, sys_oid(r, 0), &row));
     if (row.values != NULL) {
         r->session->counts->reset_table(r->session->arg, sys_oid(r, 0));
     }
     return ST_OK;
+}
+
+SYS_FN(reset_table)
+{
+    return reset_object(r, pg_class_oid_index);
+}
+
+SYS_FN(reset_routine)
+{
+    return reset_object(r, pg_proc_oid_index);
 }
 
 SYS_FN(reset_shared)
@@ -413,9 +454,9 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_db_xact_commit", db_commits, FN_READS_SESSION),
     SYS("pg_stat_get_db_xact_rollback", db_rollbacks, FN_READS_SESSION),
     SYS("pg_stat_get_dead_tuples", dead_tuples, FN_READS_SESSION),
-    SYS("pg_stat_get_function_calls", null, FN_READS_SESSION),
-    SYS("pg_stat_get_function_self_time", null, FN_READS_SESSION),
-    SYS("pg_stat_get_function_total_time", null, FN_READS_SESSION),
+    SYS("pg_stat_get_function_calls", routine_calls, FN_READS_SESSION),
+    SYS("pg_stat_get_function_self_time", routine_self_time, FN_READS_SESSION),
+    SYS("pg_stat_get_function_total_time", routine_total_time, FN_READS_SESSION),
     SYS("pg_stat_get_ins_since_vacuum", inserted_since_vacuum, FN_READS_SESSION),
     SYS("pg_stat_get_last_analyze_time", last_analyze, FN_READS_SESSION),
     SYS("pg_stat_get_last_autoanalyze_time", last_autoanalyze, FN_READS_SESSION),
@@ -434,9 +475,9 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_vacuum_count", table_vacuumed, FN_READS_SESSION),
     SYS("pg_stat_get_xact_blocks_fetched", xact_pages, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_blocks_hit", xact_pages_hit, FN_READS_SESSION | FN_RUNS_RESTRICTED),
-    SYS("pg_stat_get_xact_function_calls", null, FN_READS_SESSION | FN_RUNS_RESTRICTED),
-    SYS("pg_stat_get_xact_function_self_time", null, FN_READS_SESSION | FN_RUNS_RESTRICTED),
-    SYS("pg_stat_get_xact_function_total_time", null, FN_READS_SESSION | FN_RUNS_RESTRICTED),
+    SYS("pg_stat_get_xact_function_calls", xact_routine_calls, FN_READS_SESSION | FN_RUNS_RESTRICTED),
+    SYS("pg_stat_get_xact_function_self_time", xact_routine_self_time, FN_READS_SESSION | FN_RUNS_RESTRICTED),
+    SYS("pg_stat_get_xact_function_total_time", xact_routine_total_time, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_numscans", xact_scans, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_deleted", xact_deleted, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS("pg_stat_get_xact_tuples_fetched", xact_rows_fetched, FN_READS_SESSION | FN_RUNS_RESTRICTED),
@@ -447,7 +488,7 @@ static const KernelDef kernels[] = {
     SYS("pg_stat_get_xact_tuples_updated", xact_updated, FN_READS_SESSION | FN_RUNS_RESTRICTED),
     SYS_F4("pg_stat_reset", reset_database),
     SYS_F4("pg_stat_reset_shared", reset_shared),
-    SYS_F4("pg_stat_reset_single_function_counters", reset_nothing),
+    SYS_F4("pg_stat_reset_single_function_counters", reset_routine),
     SYS_F4("pg_stat_reset_single_table_counters", reset_table),
     SYS_F4("pg_stat_reset_slru", reset_nothing),
 };

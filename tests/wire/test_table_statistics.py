@@ -278,6 +278,31 @@ def a_database_tells_of_its_login_triggers():
     admin.query("drop database greeting with (force)")
 
 
+def routines_are_counted_as_track_functions_says():
+    def calls(view="pg_stat_user_functions", connection=admin):
+        rows = connection.query(f"select funcname, calls from {view}")[0].rows
+        return {name.decode(): int(n) for name, n in rows}
+    admin.query("""
+        create function nap(n int) returns int language plpgsql as
+            $$ begin perform pg_sleep(0.02); return case when n > 1 then nap(n - 1) else 1 / n end; end $$;
+        create function in_sql() returns int language sql as 'select 0; select nap(3)';
+        create procedure commits() language plpgsql as $$ begin perform nap(1); commit; perform nap(1); end $$""")
+    count("select in_sql()")
+    assert calls() == {}
+    count("set track_functions = pl", "select in_sql()", "call commits()")
+    assert sqlstate(worker, "select nap(0)") == "22012" and calls() == {"nap": 5, "commits": 1}
+    count("set track_functions = 'all'", "select nap(1)", "begin", "select in_sql()")
+    assert calls("pg_stat_xact_user_functions", worker) == {"nap": 3, "in_sql": 1}
+    count("commit", "select in_sql()", "reset track_functions")
+    assert admin.query("""
+        select nap.total_time = nap.self_time, nap.self_time >= 60, caller.total_time >= nap.total_time,
+               abs(caller.total_time - caller.self_time - nap.total_time) < 0.01
+        from pg_stat_user_functions nap, pg_stat_user_functions caller
+        where nap.funcname = 'nap' and caller.funcname = 'in_sql'""")[0].rows == [[b"t"] * 4]
+    admin.query("select pg_stat_reset_single_function_counters('nap'::regproc); table item")
+    assert calls() == {"in_sql": 1} and numbers("select pg_stat_get_function_calls('item'::regclass)") == (None,)
+
+
 def a_clean_stop_keeps_the_counts():
     def figures(c):
         return table("t", "seq_scan, idx_scan, n_live_tup", connection=c)
@@ -372,6 +397,7 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         sessions_are_timed_and_their_ends_counted,
         updates_onto_another_page_are_counted,
         a_database_tells_of_its_login_triggers,
+        routines_are_counted_as_track_functions_says,
         a_clean_stop_keeps_the_counts,
         counts_of_tables_that_never_were_are_swept,
         a_follower_counts_its_own_reads,

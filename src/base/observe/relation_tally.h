@@ -1,5 +1,5 @@
 /*
- * base/observe/relation_tally.h: what one session, or one parallel worker, has done with each table and index.
+ * base/observe/relation_tally.h: what one session, or one parallel worker, has done with each table, index and routine.
  *
  * Key idea: as with a Tally, one thread writes and others only read. An operator looks its relation up when it is made,
  * and from then on counts by plain additions. Nothing is flushed at a commit: whoever wants the sums collects what has
@@ -33,7 +33,11 @@ typedef enum RelationCount {
     RELATION_WORK_COUNTS, /* The counts above include rolled-back work. Those below change at a commit. */
     RELATION_CHANGED = RELATION_WORK_COUNTS,
     RELATION_LIVE, /* inserted less deleted, in two's complement */
-    RELATION_COUNTS
+    RELATION_COUNTS,
+    /* An entry under the OID of a routine has only these. */
+    ROUTINE_CALLS = RELATION_SCANS,
+    ROUTINE_TOTAL_US,
+    ROUTINE_SELF_US /* without the time in the counted routines that it has called */
 } RelationCount;
 
 /* What the running transaction will have done to a table if it commits. */
@@ -67,7 +71,7 @@ typedef struct RelationTally {
     _Atomic(RelationCounts *) first;
     U64Map by_relation;
     Arena arena;
-    uint32_t users;       /* executions, which keep pointers to entries */
+    uint32_t users;       /* executions and calls, which keep pointers to entries */
     uint32_t ignored;     /* a relation for which relation_tally_find gives NULL; 0 = none */
     uint64_t transaction; /* the number of the one that runs */
     uint32_t savepoint;   /* the number of its innermost savepoint; 0 = none */

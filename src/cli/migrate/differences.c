@@ -85,7 +85,7 @@ static const struct Difference {
      "a snapshot cannot be shown once 8,192 transactions have committed since"},
     {CODE_WITH("relfrozenxid|datfrozenxid|n_dead_tup"),
      "the age of a transaction id is 0, and an update in place leaves no dead row"},
-    {CODE_WITH("pg_stat_progress_(analyze|cluster|vacuum)|pg_stat_(xact_)?user_functions|pg_stat_wal_receiver"
+    {CODE_WITH("pg_stat_progress_(analyze|cluster|vacuum)|pg_stat_wal_receiver"
                "|pg_backend_memory_contexts|pg_shmem_allocations|pg_config|pg_ident_file_mappings|pg_stat_slru"
                "|pg_stat_recovery_prefetch"),
      "it reads a system view that is always empty"},

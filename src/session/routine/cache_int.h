@@ -15,6 +15,7 @@ typedef struct RoutineCache {
     uint64_t generation;      /* session_generation when it was last emptied */
     bool is_stale;            /* it is to be emptied whatever the generation */
     uint64_t immutable_calls; /* counts the calls of immutable ones */
+    uint64_t self_us;         /* the sum of ROUTINE_SELF_US over the session's calls (call_counts.h) */
 } RoutineCache;
 
 /* Initialize the session's empty routine cache, and free it. */

@@ -10,6 +10,7 @@
 #include "session/access/authors.h"
 #include "session/access/code_privileges.h"
 #include "session/cluster/distribution.h"
+#include "session/routine/call_counts.h"
 #include "session/routine/called.h"
 #include "session/routine/routine_int.h"
 #include "session/routine/used_columns.h"
@@ -163,7 +164,9 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
     strbuf_init(&call->results->record, &s->budget);
     const bool ignores_as_of = r->is_definer || call->trigger != NULL;
     const ExecMoment outer = as_of_ignore(s, ignores_as_of);
+    const CountedCall counted = call_counts_begin(s, r);
     const Status st = routine_in_context(s, r, run_body, call);
+    call_counts_end(s, &counted, st == ST_OK);
     as_of_heed(s, outer);
     strbuf_done(&call->results->record);
     if (lender != 0) {
