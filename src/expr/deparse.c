@@ -398,6 +398,16 @@ static bool is_empty_array(const Expr *e)
     return a.n == 0;
 }
 
+static void drop_added_zeros(const Expr *constant, StrBuf *text)
+{
+    const char *point = constant->added_zeros > 0 ? memchr(text->p, '.', text->len) : NULL; /* NaN has none. */
+    if (point != NULL) {
+        ASSERT(point + constant->added_zeros < text->p + text->len);
+        text->len -= constant->added_zeros;
+        text->len -= text->p[text->len - 1] == '.';
+    }
+}
+
 static Status put_const(Deparse *d, const Expr *e, bool label)
 {
     StrBuf text;
@@ -425,6 +435,7 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
         st = ctx_nomem(d->cx, text.len);
     }
     if (st == ST_OK) {
+        drop_added_zeros(e, &text);
         bool bare = types_itself(&e->type, strbuf_str(&text));
         if (bare) {
             strbuf_append(d->out, text.p, text.len);
@@ -700,6 +711,9 @@ static Status put_sql_syntax(Deparse *d, const Expr *e, bool *out_done)
     }
     if (strcmp(name, "overlay") == 0) {
         return put_parts(d, "OVERLAY(", e, overlay, e->nargs);
+    }
+    if (strcmp(name, "substring") == 0 && e->nargs == 3 && e->args[2]->type.oid != OID_INT4) {
+        return put_parts(d, "SUBSTRING(", e, (const char *const[]){"", " SIMILAR ", " ESCAPE "}, 3);
     }
     if (strcmp(name, "substring") == 0) {
         return put_parts(d, "SUBSTRING(", e, substring, e->nargs);

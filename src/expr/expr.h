@@ -233,7 +233,8 @@ struct Expr {
         const uint32_t *written;
         const char *const *names; /* of a row's fields; NULL: they have none, or its type knows them */
     } u;
-    uint8_t derivation; /* ExprDerivation */
+    uint8_t derivation;  /* ExprDerivation */
+    uint8_t added_zeros; /* of a numeric constant: the decimals that expr_rep has appended, which no text shows */
 };
 
 static inline bool expr_is_const(const Expr *e)

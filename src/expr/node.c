@@ -5,6 +5,7 @@
  * arguments' types and then bring the arguments to the representations it wants.
  */
 #include "base/rng.h"
+#include "base/try.h"
 #include "expr/expr_int.h"
 #include "types/binary_cast.h"
 #include "types/io_functions.h"
@@ -438,11 +439,16 @@ static Status rep_constant(const ExprBuilder *b, const Expr *call, const Expr **
     const ExprValue *value;
     bool failed;
     Status st = expr_evaluate(b, &session_facts_default, call, &failed, &value);
-    if (st == ST_OK && !failed) {
-        return expr_const(b, &call->type, value, call->location, out);
+    if (st != ST_OK || failed) {
+        *out = call;
+        return st;
     }
-    *out = call;
-    return st;
+    const Expr *written = call->args[0];
+    const ValueType *from = &written->type, *to = &call->type;
+    const bool grows = to->oid == OID_NUMERIC && from->precision != 0 && to->precision != 0 && to->scale > from->scale;
+    TRY(expr_const(b, to, value, call->location, out));
+    ((Expr *)(uintptr_t)*out)->added_zeros = (uint8_t)(written->added_zeros + (grows ? to->scale - from->scale : 0));
+    return ST_OK;
 }
 
 Status expr_rep(const ExprBuilder *b, const Expr *arg, const ValueType *to, const Expr **out)
