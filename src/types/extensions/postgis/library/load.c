@@ -82,7 +82,7 @@ static bool decide_result(const FnRow *fn)
         "st_crosses st_overlaps st_equals st_distancespheroid st_lengthspheroid st_asmvtgeom st_askml";
     static const char geodesic[] =
         "st_area st_length st_perimeter st_distance st_dwithin st_azimuth st_project st_centroid";
-    const Str name = str_from(fn->name);
+    const Str name = str_from(fn->name + (fn->name[0] == '_')); /* _st_covers is st_covers. */
     return (fn->oid >= EXTENSION_OID(EXTENSION_postgis, BLOCK_FUNCTIONS, 550) && fn->oid <= OID_STOCK_SRIDS) ||
            option_place(name, of_other_folders) >= 0 ||
            (option_place(name, geodesic) >= 0 && fn->args[0] == OID_GEOGRAPHY);
