@@ -54,6 +54,7 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     site->type = type;
     site->facts = e->facts;
     site->scalar = pl_scalar_compile(&site->arena, e, site->inputs.v);
+    TRY(site->scalar == NULL && !edits ? pl_direct_compile(site, e) : ST_OK);
     site->env = (ExprEnv){
         .facts = &s->facts, .met_long_values = &site->run->met_long_values, .long_values = &site->run->long_cache};
     return expr_state_new(&s->cx, program, &site->env, 1, &site->arena, &site->state);
@@ -177,9 +178,18 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
     if (site->scalar != NULL && pl_scalar_eval(site->scalar, &out_value->v)) {
         return ST_OK;
     }
+    if (site->direct != NULL) {
+        const ExprParam *value = NULL;
+        TRY(is_mutable ? frame_see_changes(run->frame) : ST_OK);
+        TRY(pl_direct_eval(run->s, site->direct, &value));
+        if (LIKELY(value != NULL)) {
+            out_value->v = *value;
+            return ST_OK;
+        }
+    }
     for (uint32_t i = 0; i < site->chunk.ncolumns; i++) {
         const PlInput *input = &site->inputs.v[i];
-        const ExprParam *v = input->whole_uses > 0 ? pl_input_value(input) : &pl_input_cell(input)->v;
+        const ExprParam *v = pl_input_operand(input);
         Vector *column = &site->chunk.columns[i];
         if (param_is_long_ref(input->type, v)) {
             TRY(meet_reference(run, site, i));

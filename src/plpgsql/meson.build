@@ -4,6 +4,7 @@ plpgsql_sources = files(
   'conditions.c',
   'control.c',
   'cursor.c',
+  'direct.c',
   'evaluate.c',
   'instance.c',
   'language.c',

@@ -106,8 +106,15 @@ static inline const ExprParam *pl_input_value(const PlInput *input)
     return &cell->v;
 }
 
+/* Returns the input as the site's expression reads it. An edited array is flattened only if the expression needs it whole. */
+static inline const ExprParam *pl_input_operand(const PlInput *input)
+{
+    return input->whole_uses > 0 ? pl_input_value(input) : &pl_input_cell(input)->v;
+}
+
 typedef struct PlRun PlRun;
 typedef struct PlScalar PlScalar;
+typedef struct PlDirect PlDirect;
 
 /* A *site*: the bound form of one PlExpr in one instance, or of one conversion between two types. */
 typedef struct PlSite {
@@ -126,6 +133,7 @@ typedef struct PlSite {
     Arena arena;
     ExprState *state; /* NULL: it needs a statement */
     PlScalar *scalar; /* NULL = none */
+    PlDirect *direct; /* NULL = none */
     ExprEnv env;
     Chunk chunk;      /* one row: the inputs */
     const Expr *edit; /* a[i] := v or a || v of a variable: `state` then computes its operands. NULL = none */
@@ -504,6 +512,18 @@ PlScalar *pl_scalar_compile(Arena *arena, const Expr *e, const PlInput *inputs);
  * evaluator must then run.
  */
 bool pl_scalar_eval(const PlScalar *scalar, ExprParam *out);
+
+/* direct.c */
+
+/* Sets site->direct if the expression, whose columns are the site's inputs, is small and has only built-in calls and logic. */
+STATUS pl_direct_compile(PlSite *site, const Expr *e);
+void pl_direct_done(PlDirect *direct); /* takes NULL */
+
+/*
+ * Evaluates the expression. *out_value is good until the next evaluation or assignment. It is NULL if a variable holds a
+ * reference to a long value; the general evaluator must then run.
+ */
+STATUS pl_direct_eval(Session *s, PlDirect *direct, const ExprParam **out_value);
 
 /* control.c */
 

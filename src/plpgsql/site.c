@@ -151,12 +151,14 @@ void pl_site_unbind(PlSite *site)
         statement_forget_plan(site->run->s, statement);
     }
     expr_state_free(site->state);
+    pl_direct_done(site->direct);
     vec_done(site->edit != NULL ? &site->edited : NULL);
     arena_reset(&site->arena);
     site->edit = NULL;
     site->cursor_name = NULL;
     site->state = NULL;
     site->scalar = NULL;
+    site->direct = NULL;
     site->epoch = 0;
     site->inputs.n = 0;
     site->reads_records = false;
@@ -165,6 +167,7 @@ void pl_site_unbind(PlSite *site)
 void pl_site_done(PlSite *site)
 {
     expr_state_free(site->state);
+    pl_direct_done(site->direct);
     vec_done(site->edit != NULL ? &site->edited : NULL);
     arena_done(&site->arena);
     VEC_DONE(&site->inputs);
