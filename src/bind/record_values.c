@@ -10,6 +10,7 @@
 typedef struct Level {
     Binder *b;
     Scope *s;
+    bool gives_many; /* the select list has a function that may return more or less than one row */
 } Level;
 
 /* The columns of one call have consecutive ids. */
@@ -44,9 +45,14 @@ static Status call_of(Level *l, const RecordSet *set, const Expr **out)
 {
     Binder *b = l->b;
     const FnRow *fn = set->call->u.call->call.fn;
-    if (!(fn->flags & FN_RETSET)) { /* As a set it would end after its first row. */
+    const bool is_single = !(fn->flags & FN_RETSET);
+    if (is_single && l->gives_many) { /* It runs as a set of one row, so it would end before the other sets. */
         return bind_unsupported(b, set->call->location,
-                                "a function that returns one record beside grouping or set-returning functions");
+                                "a function that returns one record beside set-returning functions");
+    }
+    if (is_single && b->c.view != NULL && !feature_is_active(b->c.view->catalog, FEATURE_SELECT_LIST_RECORDS)) {
+        return bind_unsupported(b, set->call->location,
+                                "before format 7, a function that returns one record beside grouping");
     }
     if (b->c.view != NULL) {
         TRY(feature_require(b->c.view->catalog, FEATURE_SETS_OF_RECORDS, fn->name, b->cx->err));
@@ -96,9 +102,12 @@ Status record_values_choose(Binder *b, Scope *s, bool grouped)
 
 Status record_values_apply(Binder *b, Scope *s, Targets *io_targets, ExprVec *io_keys)
 {
-    Level l = {b, s};
+    Level l = {.b = b, .s = s, .gives_many = s->has_set};
     if (!s->records_are_values || s->record_sets.n == 0) {
         return ST_OK;
+    }
+    for (uint32_t i = 0; i < s->record_sets.n; i++) {
+        l.gives_many |= (s->record_sets.v[i].call->u.call->call.fn->flags & FN_RETSET) != 0;
     }
     s->has_set = true;
     for (uint32_t i = 0; i < io_targets->n; i++) {
