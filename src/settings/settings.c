@@ -170,7 +170,7 @@ void server_settings_default_to_auto(ServerSettings *s)
 
 void server_setting_note_auto(ServerSettings *s, SettingId id, int64_t value)
 {
-    ASSERT(setting_takes_auto(id) && value > 0);
+    ASSERT((setting_takes_auto(id) || id == SETTING_wal_buffers) && value > 0);
     atomic_store_explicit(&s->automatic[id], value, memory_order_relaxed);
 }
 
@@ -520,7 +520,7 @@ int setting_postgres_version(const SessionSettings *s)
     return POSTGRES_VERSION_OLDEST + (int)setting_i64(s, SETTING_postgres_version);
 }
 
-/* The value that clients see: server_version and server_version_num follow from postgres_version. */
+/* The value that clients see, where it follows from another parameter or from the state of the server. */
 static SettingValue shown_value(const SessionSettings *s, SettingId id, const SettingValue *v)
 {
     static const struct {
@@ -537,6 +537,11 @@ static SettingValue shown_value(const SessionSettings *s, SettingId id, const Se
     } else if (id == SETTING_shared_buffers && s->base->source[id] == SETTING_FROM_DEFAULT) {
         const int64_t pool_kb = server_setting_auto(s->server, SETTING_buffer_pool_size);
         shown.i = pool_kb > 0 ? pool_kb * 1024 / setting_scaled(id, 1) : v->i; /* monitors read the pool's size here */
+    } else if (id == SETTING_data_checksums) { /* every page has one; monitors read checksum_failures only if this is on */
+        shown.i = true;
+    } else if (id == SETTING_wal_buffers && v->i == -1) { /* as in PostgreSQL, -1 shows the size that the server chose */
+        const int64_t ring_kb = server_setting_auto(s->server, id);
+        shown.i = ring_kb > 0 ? ring_kb * 1024 / setting_scaled(id, 1) : v->i;
     }
     return shown;
 }

@@ -90,6 +90,38 @@ def the_control_file_follows_checkpoints():
                   " from pg_control_init()", "t|64")
 
 
+def an_lsn_has_an_offset_in_its_segment():
+    admin.query("select pg_switch_wal(); create table first_in_segment as select 1")
+    early = value(admin, "select pg_current_wal_flush_lsn()")
+    admin.query("create table later_in_segment as select md5(i::text) from generate_series(1, 1000) i")
+    late = value(admin, "select pg_current_wal_flush_lsn()")
+    expect(app, f"select a.file_name = pg_walfile_name('{early}'), a.file_name = b.file_name, a.file_offset > 0,"
+                f" b.file_offset - a.file_offset = pg_wal_lsn_diff('{late}', '{early}')"
+                f" from pg_walfile_name_offset('{early}') a, pg_walfile_name_offset('{late}') b", "t|t|t|t")
+    expect(app, "select (pg_walfile_name_offset(l)).file_offset from (values ('0/0'::pg_lsn)) v (l)", "0")
+    expect(app, "select (pg_walfile_name_offset(l)).file_offset is null from (values (null::pg_lsn)) v (l)", "t")
+
+
+def a_slot_has_no_spill_files():
+    admin.query("select pg_create_logical_replication_slot('watched', 'pgoutput')")
+    expect(admin, "select count(*) from pg_replication_slots, pg_ls_dir('pg_replslot/' || slot_name) f"
+                  " where f <> 'state'", "0")
+    fails(monitor, "select pg_ls_dir('pg_replslot/watched')", "42501")
+    fails(admin, "select pg_ls_dir('pg_replslot/watched/more')", "58P01")
+    admin.query("select pg_drop_replication_slot('watched')")
+
+
+def settings_show_what_the_server_has_chosen():
+    expect(app, "select setting, boot_val, current_setting(name) from pg_settings where name = 'wal_buffers'",
+           "2048|-1|16MB")
+    expect(app, "show data_checksums", "on")
+
+
+def a_vacuum_of_the_database_counts_for_the_catalogs():
+    admin.query("vacuum")
+    expect(app, "select count(*) > 0, bool_and(last_vacuum is not null) from pg_stat_sys_tables", "t|t")
+
+
 def segments_that_wait_for_the_archive_are_ready():
     with tempfile.TemporaryDirectory() as archive, \
             Server(sys.argv[1], "--set", f"archive_directory={archive}", "--set", "archive_command=test -e go") as s:
@@ -186,5 +218,7 @@ with tempfile.TemporaryDirectory() as folder:
         admin.query("create user app; create user monitor in role pg_monitor")
         app, monitor = server.connect(user="app"), server.connect(user="monitor")
         tap.run(directories_are_listed, files_are_read, temporary_files_are_listed_while_they_exist,
-                the_control_file_follows_checkpoints, segments_that_wait_for_the_archive_are_ready,
+                the_control_file_follows_checkpoints, an_lsn_has_an_offset_in_its_segment, a_slot_has_no_spill_files,
+                settings_show_what_the_server_has_chosen, a_vacuum_of_the_database_counts_for_the_catalogs,
+                segments_that_wait_for_the_archive_are_ready,
                 row_locks_name_their_holders, the_buffer_pool_is_shown_and_emptied, sslinfo_describes_the_connection)

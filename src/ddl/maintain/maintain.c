@@ -428,6 +428,25 @@ static Status check_options(Ddl *d, const AstVacuumStmt *q, const MaintainOption
     return ST_OK;
 }
 
+/* The purge has covered the catalogs too. Monitors look for that in last_vacuum. */
+static Status count_catalog_vacuum(void *arg, Ctx *cx, const CatRow *row)
+{
+    Ddl *d = arg;
+    const Oid oid = cat_get_oid(&row->values[pg_class_oid]);
+    (void)cx;
+    if (oid < OID_FIRST_NORMAL && cat_plain_kind((char)row->values[pg_class_relkind].u8) == 'r') {
+        table_counts_vacuumed(d->s, oid);
+    }
+    return ST_OK;
+}
+
+static Status run_database(Maintenance *m)
+{
+    Ddl *d = m->d;
+    TRY(ddl_each_table(d, 0, maintain_one, m));
+    return m->vacuum ? cat_scan(d->cx, d->v, CAT_pg_class, count_catalog_vacuum, d) : ST_OK;
+}
+
 /* There are no TOAST tables and no figures of a database to update, so PROCESS_MAIN off and ONLY_DATABASE_STATS leave nothing to vacuum. */
 Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
 {
@@ -449,5 +468,5 @@ Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
     if (o.only_database_stats) {
         return ST_OK;
     }
-    return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
+    return q->relations.count > 0 ? run_listed(&m, q) : run_database(&m);
 }

@@ -488,6 +488,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
     sc.eviction = (EvictionPolicy)server_value(e, SETTING_buffer_eviction);
     sc.write_strategy = (WriteStrategy)server_value(e, SETTING_buffer_write_strategy);
     sc.wal_ring_bytes = WAL_RING_BYTES;
+    server_setting_note_auto(e->settings, SETTING_wal_buffers, WAL_RING_BYTES / 1024);
     sc.wal_segment_bytes = (size_t)server_value(e, SETTING_wal_segment_size);
     sc.checkpoint_wal_bytes = (uint64_t)server_value(e, SETTING_max_wal_size) / 2;
     sc.checkpoint_every_us = server_value(e, SETTING_checkpoint_timeout);

@@ -3,16 +3,21 @@
  */
 #include "storage/wal/wal_facts.h"
 
+#include <sys/param.h>
+
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/control.h"
 #include "storage/entries/entry_int.h"
 
-/* Returns the number of the segment that holds `lsn`, or of the oldest one if that has been recycled. */
-static uint64_t segment_of(Wal *w, Lsn lsn)
+/*
+ * Returns the segment that holds `lsn`, or the oldest one if that has been recycled. On a single server the offset counts
+ * records and no headers of blocks. In a cluster it is the end of the entry that holds `lsn`.
+ */
+static WalPlace place_of(Wal *w, Lsn lsn)
 {
     if (w->entries != NULL) {
-        return entry_log_place_after(w->entries, lsn).segment;
+        return entry_log_place_after(w->entries, lsn);
     }
     size_t at = 0;
     mutex_lock(&w->segment_mutex);
@@ -24,9 +29,14 @@ static uint64_t segment_of(Wal *w, Lsn lsn)
             end = middle;
         }
     }
-    const uint64_t number = w->live.n > 0 ? w->live.v[at].number : 0;
+    const WalLive live = w->live.n > 0 ? w->live.v[at] : (WalLive){.first_lsn = lsn};
     mutex_unlock(&w->segment_mutex);
-    return number;
+    return (WalPlace){live.number, lsn_lt(live.first_lsn, lsn) ? lsn.v - live.first_lsn.v : 0};
+}
+
+static uint64_t segment_of(Wal *w, Lsn lsn)
+{
+    return place_of(w, lsn).segment;
 }
 
 Status store_control_facts(Ctx *cx, Store *s, ControlFacts *out_facts)
@@ -44,10 +54,10 @@ Status store_control_facts(Ctx *cx, Store *s, ControlFacts *out_facts)
     return ST_OK;
 }
 
-uint64_t store_segment_of(Store *s, Lsn lsn)
+SegmentOffset store_segment_of(Store *s, Lsn lsn)
 {
-    const Lsn durable = wal_durable(s);
-    return segment_of(s->wal, lsn_lt(lsn, durable) ? lsn : durable);
+    const WalPlace place = place_of(s->wal, lsn_min(lsn, wal_durable(s)));
+    return (SegmentOffset){place.segment, (uint32_t)MIN(place.offset, s->wal->files.segment_bytes - 1)};
 }
 
 void store_unarchived_segments(Store *s, uint64_t *out_first, uint64_t *out_end)

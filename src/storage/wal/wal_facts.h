@@ -16,11 +16,16 @@ typedef struct ControlFacts {
 /* Reads the control file. It does not wait for a checkpoint that is running. */
 STATUS store_control_facts(Ctx *cx, Store *s, ControlFacts *out_facts);
 
+typedef struct SegmentOffset {
+    uint64_t segment;
+    uint32_t offset; /* about how much of the segment lies before the LSN; less than the size of a segment */
+} SegmentOffset;
+
 /*
- * Returns the number of the segment that holds `lsn`: the oldest one if that has been recycled, and the newest if it is
- * not durable yet.
+ * Returns the segment that holds `lsn`: the start of the oldest one if that has been recycled, and the durable end of the
+ * newest if it is not durable yet.
  */
-uint64_t store_segment_of(Store *s, Lsn lsn);
+SegmentOffset store_segment_of(Store *s, Lsn lsn);
 
 /* Gives the full segments that the archive still needs: those from *out_first to below *out_end. */
 void store_unarchived_segments(Store *s, uint64_t *out_first, uint64_t *out_end);

@@ -166,6 +166,13 @@ Status sys_permitted_path(SysRow *r, Str text, const char **out_path)
     return check_path(r, *out_path, text.len > 0 && text.p[0] == '/');
 }
 
+/* Monitors count a slot's spill files in pg_replslot/NAME. Slots have no files here, so each such directory is empty. */
+static bool is_slot_directory(const char *path)
+{
+    static const char parent[] = "pg_replslot/";
+    return strncmp(path, parent, sizeof parent - 1) == 0 && strchr(path + sizeof parent - 1, '/') == NULL;
+}
+
 static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
 {
     const bool has_options = fx->call->fn->nargs == 3;
@@ -182,6 +189,7 @@ static Status list_any(FnCtx *fx, SrfState *state, const void *const *values)
     }
     TRY(sys_begin_restricted(fx, &r));
     TRY(sys_permitted_path(&r, given, &l.directory));
+    l.may_be_missing |= is_slot_directory(l.shown);
     return list_directory(&l);
 }
 
@@ -202,14 +210,33 @@ Status sys_segment_name(SysRow *r, uint64_t segment, char out_name[SYS_SEGMENT_N
     return ST_OK;
 }
 
+static Status locate_lsn(SysRow *r, Lsn lsn, char out_name[SYS_SEGMENT_NAME_BYTES], uint32_t *out_offset)
+{
+    TRY(sys_refuse_in_recovery(r));
+    const SegmentOffset place = store_segment_of(txn_store(catalog_txns(r->view->catalog)), lsn);
+    TRY(sys_segment_name(r, place.segment, out_name));
+    *out_offset = place.offset;
+    return ST_OK;
+}
+
 SYS_FN(wal_file_name)
 {
     char name[SYS_SEGMENT_NAME_BYTES];
-    Store *store = txn_store(catalog_txns(r->view->catalog));
-    TRY(sys_refuse_in_recovery(r));
-    TRY(sys_segment_name(r, store_segment_of(store, (Lsn){(uint64_t)sys_i64(r, 0)}), name));
+    uint32_t offset = 0;
+    TRY(locate_lsn(r, (Lsn){(uint64_t)sys_i64(r, 0)}, name, &offset));
     strbuf_puts(&r->text, name);
     return ST_OK;
+}
+
+static Status wal_file_name_offset(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    char name[SYS_SEGMENT_NAME_BYTES];
+    uint32_t offset = 0;
+    TRY(sys_begin(fx, &r));
+    TRY(locate_lsn(&r, (Lsn){*(const uint64_t *)values[0]}, name, &offset));
+    const StrView text = strview_make(name, (uint32_t)strlen(name));
+    return srf_add(fx, state, (const void *[]){&text, &offset});
 }
 
 static Status add_wal_file(const Listing *l, const char *name)
@@ -325,6 +352,6 @@ static const KernelDef kernels[] = {SYS("pg_walfile_name", wal_file_name, FN_REA
 static const SrfDef srfs[] = {
     LISTING(2625, list_any, 7),       LISTING(3297, list_any, 7),       LISTING(3354, list_wal, 4),
     LISTING(5029, list_temporary, 7), LISTING(5030, list_temporary, 7), LISTING(5031, list_archive_status, 7),
-    LISTING(6270, list_no_files, 7),  LISTING(6271, list_no_files, 7),
+    LISTING(6270, list_no_files, 7),  LISTING(6271, list_no_files, 7),  LISTING(2850, wal_file_name_offset, 7),
 };
 const SysList sys_directory_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};
