@@ -120,6 +120,18 @@ def topology_and_geocoder_load_while_unused():
     expect(copy, "select name from tiger.geocode_settings union all select name from topology.topology", "debug")
 
 
+def rasters_load_while_unused():
+    c = new_database("rasters")
+    fails(c, "create extension postgis_raster", "42704")
+    c.query("create extension postgis_raster cascade")
+    fails(c, "create table heights (tile raster)", "42704")
+    fails(c, "select ST_MakeEmptyRaster(1, 1, 0, 0, 1)", "0A000")
+    copy, address = new_database("rasters_restored"), f"host=127.0.0.1 port={server.port} user=postgres dbname="
+    subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", address + "rasters_restored"], stdout=subprocess.DEVNULL,
+                   input=subprocess.check_output(["pg_dump", address + "rasters"]), check=True)
+    expect(copy, "select extversion from pg_extension where extname = 'postgis_raster'", "3.3.2")
+
+
 def own_functions_displace_those_that_release_0_5_lacked():
     own = """create function gis.st_3dmakebox(gis.geometry, gis.geometry) returns text language sql return 'own box';
              create or replace function gis.dropgeometrytable(varchar, varchar, varchar) returns text
@@ -161,5 +173,5 @@ with Server(PROGRAM) as server:
     expected = answers(plain)
     assert all(expected) and len(expected[-1][0]) > 1000
     tap.run(frozen_partitions_and_their_dump, feeds_and_projections, policies_and_privileges, limits_and_refusals,
-            topology_and_geocoder_load_while_unused, own_functions_displace_those_that_release_0_5_lacked,
-            a_follower_answers, shards_answer)
+            topology_and_geocoder_load_while_unused, rasters_load_while_unused,
+            own_functions_displace_those_that_release_0_5_lacked, a_follower_answers, shards_answer)

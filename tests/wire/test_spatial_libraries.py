@@ -47,8 +47,7 @@ def the_plugin_loads_on_first_use() -> None:
     assert not is_loaded()
     expect(c, "select ST_NPoints(ST_Buffer(g, 1)) from plain", "33")
     assert is_loaded()
-    for name in "raster", "sfcgal":
-        fails(c, f"create extension postgis_{name}", "0A000")
+    fails(c, "create extension postgis_sfcgal", "0A000")
 
 
 def limits_reach_into_geos() -> None:
