@@ -13,6 +13,14 @@ export interface StartOptions {
   user?: string;
 }
 
+export interface ExecuteOptions {
+  /**
+   * Gives a bigint as a BigInt and a numeric as a string, also in arrays. Any other number that would lose digits, as in
+   * a JSON document, is a string too. Without it they all are numbers, and a loss of digits causes a warning.
+   */
+  exact?: boolean;
+}
+
 /** What a failed statement rejects with. `code` is the SQLSTATE. */
 export interface SqlError extends Error {
   code: string;
@@ -26,7 +34,7 @@ export interface Database extends AsyncDisposable {
   /** For any PostgreSQL driver. */
   readonly url: string;
   /** Runs a text as one transaction, and gives the rows of its last statement, as JSON has them. */
-  execute(sql: string): Promise<unknown[][]>;
+  execute(sql: string, options?: ExecuteOptions): Promise<unknown[][]>;
   /** Makes a new database with the same contents. */
   copy(): Promise<Database>;
   /** Makes a test's function: it runs `body` with a copy of this database and its own arguments, and drops the copy. */
@@ -46,7 +54,7 @@ export interface Server extends AsyncDisposable {
   /** The last lines of the server's log. */
   readonly log: readonly string[];
   /** As Database.execute, in the database of `url`. */
-  execute(sql: string): Promise<unknown[][]>;
+  execute(sql: string, options?: ExecuteOptions): Promise<unknown[][]>;
   /** One that exists, as those of a branch do. */
   database(name: string): Database;
   createDatabase(options?: { name?: string; template?: string }): Promise<Database>;

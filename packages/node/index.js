@@ -8,6 +8,7 @@ const http = require('node:http');
 const os = require('node:os');
 const path = require('node:path');
 const readline = require('node:readline');
+const { exactRows, warnOfLostDigits } = require('./numbers.js');
 
 const PROGRAM = path.join(__dirname, 'native/bin/rustdb');
 const HOST = '127.0.0.1';
@@ -28,9 +29,9 @@ class Database {
     this.url = `postgresql://${login}@${HOST}:${server.port}/${encodeURIComponent(name)}`;
   }
 
-  async execute(sql) {
+  async execute(sql, options) {
     const response = await new Promise((resolve, reject) => {
-      const options = {
+      const request = {
         host: HOST,
         port: this.server.port,
         method: 'POST',
@@ -39,13 +40,16 @@ class Database {
         headers: { 'Content-Type': 'application/sql' },
         agent: false, // An idle connection would keep the database from being dropped.
       };
-      http.request(options, resolve).on('error', reject).end(sql);
+      http.request(request, resolve).on('error', reject).end(sql);
     });
     const pieces = [];
     for await (const piece of response) pieces.push(piece);
-    const answer = JSON.parse(Buffer.concat(pieces).toString());
+    const json = Buffer.concat(pieces).toString();
+    const answer = JSON.parse(json);
     const { code, message, detail, hint } = answer.error ?? answer;
     if (code) throw Object.assign(new Error(message), { code, detail, hint });
+    if (options?.exact) return exactRows(json);
+    warnOfLostDigits(json);
     return answer.rows;
   }
 
@@ -87,8 +91,8 @@ class Server {
     this.url = new Database(this, 'postgres').url;
   }
 
-  execute(sql) {
-    return new Database(this, 'postgres').execute(sql);
+  execute(sql, options) {
+    return new Database(this, 'postgres').execute(sql, options);
   }
 
   database(name) {

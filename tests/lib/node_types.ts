@@ -7,6 +7,7 @@ export async function uses(): Promise<void> {
   const count = template.withCopy(async (copy, table: string) => (await copy.execute(`TABLE ${table}`)).length);
   (await count('item')) satisfies number;
   await server.execute('SELECT 1 / 0').catch((error: SqlError) => error.code satisfies string);
+  (await server.execute('SELECT 1', { exact: true })) satisfies unknown[][];
   await using branch = await start({ base: 'backup', user: 'admin' });
   branch.database('shop').url satisfies string;
 

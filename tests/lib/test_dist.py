@@ -164,6 +164,7 @@ def try_node(source):
     for text in (text for language, text in EXAMPLES if language == "js"):
         (work / "example.mjs").write_text(text, encoding="utf-8")
         run("node", "example.mjs", cwd=work)
+    run("node", shutil.copy(ROOT / "tests/lib/node_numbers.mjs", work), cwd=work)
     run("node", "--input-type=module", "-e", """import assert from 'node:assert'; import { start } from 'rustdb';
         await assert.rejects(start({ settings: { no_such: 1 } }), /no_such/);
         await assert.rejects(start({ base: '.' }), /not a RustDB data directory/);

@@ -1,0 +1,59 @@
+// The numbers of an answer in JSON, which has all their digits, as JavaScript's values, which have about 16.
+'use strict';
+const { randomBytes } = require('node:crypto');
+
+const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g;
+const MANY_DIGITS = /[\d.]{16}/;
+const EXACT_TYPES = new Map([
+  ['bigint', BigInt],
+  ['bigint[]', BigInt],
+  ['numeric', String],
+  ['numeric[]', String],
+]);
+
+function significantDigits(text) {
+  const digits = text.split(/e/i)[0].replace(/\D/g, '');
+  const first = digits.search(/[1-9]/);
+  let end = digits.length;
+  while (end > 0 && digits[end - 1] === '0') end--;
+  return first < 0 ? '' : digits.slice(first, end);
+}
+
+function losesDigits(text) {
+  return MANY_DIGITS.test(text) && significantDigits(text) !== significantDigits(String(Number(text)));
+}
+
+// Gives the rows of the answer, in which each number whose text is chosen is the result of convert(text, its column).
+function convertRows(json, isChosen, convert) {
+  const mark = randomBytes(16).toString('hex');
+  let isInString = false;
+  const marked = json.replace(TOKEN, (token) => {
+    if (token === '"') isInString = !isInString;
+    return isInString || token === '"' || !isChosen(token) ? token : `"${mark}${token}"`;
+  });
+  const { columns, rows } = JSON.parse(marked);
+  const visit = (value, column) => {
+    if (typeof value === 'string') return value.startsWith(mark) ? convert(value.slice(mark.length), column) : value;
+    if (Array.isArray(value)) return value.map((item) => visit(item, column));
+    if (value === null || typeof value !== 'object') return value;
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, visit(item, column)]));
+  };
+  return rows?.map((row) => row.map((value, i) => visit(value, columns[i])));
+}
+
+function exactRows(json) {
+  const exact = (text, { type }) => (EXACT_TYPES.get(type) ?? (losesDigits(text) ? String : Number))(text);
+  return convertRows(json, () => true, exact);
+}
+
+function warnOfLostDigits(json) {
+  if (!MANY_DIGITS.test(json)) return;
+  const names = new Set();
+  convertRows(json, losesDigits, (_, { name }) => names.add(name));
+  for (const name of names) {
+    const message = `a number in column ${JSON.stringify(name)} has lost digits; execute(sql, { exact: true }) keeps them`;
+    process.emitWarning(message, { code: 'RUSTDB_LOST_DIGITS' });
+  }
+}
+
+module.exports = { exactRows, warnOfLostDigits };
