@@ -250,9 +250,24 @@ if [ "$(id -u)" -ne 0 ]; then
     esac
 fi
 
+# Runs apt-get once no other program holds a lock of apt or dpkg, such as the automatic upgrades after a boot.
+# apt-get can itself wait only for one of those locks.
+patient_apt_get() {
+    deadline=$(($(date +%s) + 900))
+    until errors=$({ LC_ALL=C apt-get -q "$@" >&3; } 2>&1); do
+        if ! holder=$(echo "$errors" | grep -m 1 'Could not get lock') || [ "$(date +%s)" -ge "$deadline" ]; then
+            echo "$errors" >&2
+            return 1
+        fi
+        echo "Waiting for another installation. ${holder#E: }" >&2
+        sleep 5
+    done 3>&1
+    [ -z "$errors" ] || echo "$errors" >&2
+}
+
 # Container images come without lists, and then apt offers nothing yet.
 [ -n "$missing$upgrade" ] || [ -z "$(apt-get indextargets 'Identifier: Packages')" ] || exit 0
-apt-get -q update
+patient_apt_get update
 choose
 missing=$missing$upgrade
 [ -n "$missing" ] || exit 0
@@ -280,7 +295,7 @@ fi
 echo "Installing packages:$missing"
 export DEBIAN_FRONTEND=noninteractive
 # shellcheck disable=SC2086
-apt-get -q install -y --no-install-recommends $missing
+patient_apt_get install -y --no-install-recommends $missing
 
 # Nor are they to start with the next boot.
 for package in $missing; do

@@ -60,6 +60,20 @@ def apt_chooses_the_names():
                 assert said.endswith(f"sudo apt-get install --no-install-recommends {offered.split()[0]}\n"), said
 
 
+def apt_waits_for_a_lock_but_not_for_other_errors():
+    with tree() as (top, run):
+        (top / "os").write_text("ID=debian")
+        (top / "bin/sleep").symlink_to("/bin/true")
+        (top / "bin/apt-get").write_text("""#!/bin/sh
+            [ -e "tried-$2" ] || { touch "tried-$2"; echo "E: ${ERROR:-Could not get lock} of $2" >&2; exit 100; }
+            echo "ran $2" """)
+        command = "USER_ID=0 ABSENT=meson OFFERED=meson NEW=1 tools/install-deps.sh"
+        run("sed -i s,/usr/sbin/policy-rc.d,policy,\\;s,/etc/postgresql-common,etc, tools/install-deps.sh")
+        said = run(command)
+        assert said.count("Waiting") == 2 and "lock of update" in said and "ran install" in said, said
+        assert run("rm tried-*; " + command, 1, ERROR="No mirror").endswith("E: No mirror of update\n")
+
+
 def an_old_oracle_is_noticed():
     if not shutil.which("dpkg"):
         raise tap.Skip("dpkg compares the versions")
@@ -102,5 +116,5 @@ def the_plugin_follows_its_target_and_pins():
         assert "built arm64 cross" in run(build, GOARCH="arm64", PLUGIN_CC="cross")
 
 
-tap.run(apt_chooses_the_names, an_old_oracle_is_noticed, dnf_installs_or_is_named, a_release_is_built_once,
-        the_plugin_follows_its_target_and_pins)
+tap.run(apt_chooses_the_names, apt_waits_for_a_lock_but_not_for_other_errors, an_old_oracle_is_noticed,
+        dnf_installs_or_is_named, a_release_is_built_once, the_plugin_follows_its_target_and_pins)
