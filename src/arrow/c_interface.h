@@ -33,7 +33,8 @@ STATUS arrow_import_schema(ArrowReader *r, Ctx *cx, const ArrowSchema *schema);
 STATUS arrow_import_batch(ArrowReader *r, Ctx *cx, const ArrowArray *batch);
 /*
  * Fills an empty vector with n values of a column from the row `first` on, as `type` would read their texts. Strings
- * point into the batch or into fx->arena. A time that is finer than a microsecond fails with 22008.
+ * point into the batch or into fx->arena. A time that is finer than a microsecond fails with 22008, unless
+ * r->adjusted was set.
  */
 STATUS arrow_reader_vector(const ArrowReader *r, FnCtx *fx, uint32_t column, uint32_t first, uint32_t n,
                            const ValueType *type, Vector *out);

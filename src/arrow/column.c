@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "types/array/array.h"
+#include "types/datetime/infinity.h"
 #include "types/numeric/numeric.h"
 
 enum { ELEMENTS_AT_ONCE = 64, SHOWN_BYTES_MAX = 64 };
@@ -169,11 +170,37 @@ static void gather(const Rows *r, char *to)
     }
 }
 
+/* The substitutes of infinite values lie at the ends of the years 1 to 9999, which Python and most other hosts hold. */
+enum { FIRST_DAY = -719162, LAST_DAY = 2932896, INTERVAL_DAYS_MAX = 106751 /* in 64 bits of nanoseconds */ };
+
+/* Returns whether an infinite value may get a substitute, and counts it if so. */
+static bool adjusts(const ArrowColumn *c, bool is_infinite)
+{
+    if (!is_infinite || c->adjusted == NULL) {
+        return false;
+    }
+    ++*c->adjusted;
+    return true;
+}
+
+/* A time with a zone keeps a day's distance from the ends, so that it is within those years in every zone. */
+static int64_t finite_timestamp(const ArrowField *field, bool is_future)
+{
+    if (field->is_utc) {
+        return (is_future ? LAST_DAY : FIRST_DAY + 1) * DAY_US;
+    }
+    return is_future ? (LAST_DAY + 1) * DAY_US - 1 : FIRST_DAY * DAY_US;
+}
+
 static Status convert_dates(const ArrowColumn *c, const Rows *r, int32_t *days)
 {
     for (uint32_t i = 0; i < r->n; i++) {
-        if (days[i] == DATE_NEG_INFINITY || __builtin_add_overflow(days[i], ARROW_EPOCH_DAYS, &days[i])) {
-            return refuse_value(c, r, i, ST_DATETIME_FIELD_OVERFLOW, "date32");
+        const int32_t day = days[i];
+        if (day == DATE_NEG_INFINITY || __builtin_add_overflow(day, ARROW_EPOCH_DAYS, &days[i])) {
+            if (!adjusts(c, day == DATE_NEG_INFINITY || day == DATE_INFINITY)) {
+                return refuse_value(c, r, i, ST_DATETIME_FIELD_OVERFLOW, "date32");
+            }
+            days[i] = day > 0 ? LAST_DAY : FIRST_DAY;
         }
     }
     return ST_OK;
@@ -193,8 +220,12 @@ static Status check_times(const ArrowColumn *c, const Rows *r, const int64_t *us
 static Status convert_timestamps(const ArrowColumn *c, const Rows *r, int64_t *us)
 {
     for (uint32_t i = 0; i < r->n; i++) {
-        if (us[i] == TIMESTAMP_NEG_INFINITY || __builtin_add_overflow(us[i], ARROW_EPOCH_US, &us[i])) {
-            return refuse_value(c, r, i, ST_DATETIME_FIELD_OVERFLOW, "timestamp");
+        const int64_t time = us[i];
+        if (time == TIMESTAMP_NEG_INFINITY || __builtin_add_overflow(time, ARROW_EPOCH_US, &us[i])) {
+            if (!adjusts(c, time == TIMESTAMP_NEG_INFINITY || time == TIMESTAMP_INFINITY)) {
+                return refuse_value(c, r, i, ST_DATETIME_FIELD_OVERFLOW, "timestamp");
+            }
+            us[i] = finite_timestamp(c->field, time > 0);
         }
     }
     return ST_OK;
@@ -206,6 +237,9 @@ static Status convert_intervals(const ArrowColumn *c, const Rows *r, char *value
         Interval v;
         int64_t ns = 0;
         memcpy(&v, values, sizeof v);
+        if (adjusts(c, interval_infinite(&v) != 0)) {
+            v = (Interval){.days = v.days > 0 ? INTERVAL_DAYS_MAX : -INTERVAL_DAYS_MAX};
+        }
         if (__builtin_mul_overflow(v.time_us, 1000, &ns)) {
             return refuse_value(c, r, i, ST_DATETIME_FIELD_OVERFLOW, "month_day_nano_interval");
         }

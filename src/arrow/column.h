@@ -15,6 +15,7 @@ typedef struct ArrowColumn {
     StrBuf offsets; /* of texts and lists: length + 1 of them, or none while it is empty */
     StrBuf values;
     struct ArrowColumn *elements; /* of a list */
+    uint64_t *adjusted;           /* counts infinite times, which get finite substitutes; NULL: they are refused */
 } ArrowColumn;
 
 /*

@@ -37,6 +37,15 @@ Status arrow_writer_init(ArrowWriter *w, Ctx *cx, Arena *arena, const ArrowField
     return has_memory ? ST_OK : ctx_nomem(cx, n_fields * sizeof(ArrowColumn));
 }
 
+void arrow_writer_adjust(ArrowWriter *w, uint64_t *io_count)
+{
+    for (uint32_t i = 0; i < w->n_columns; i++) {
+        for (ArrowColumn *c = &w->columns[i]; c != NULL; c = c->elements) {
+            c->adjusted = io_count;
+        }
+    }
+}
+
 void arrow_writer_done(ArrowWriter *w)
 {
     for (uint32_t i = 0; i < w->n_columns; i++) {

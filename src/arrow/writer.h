@@ -30,6 +30,8 @@ STATUS arrow_fields_of(Ctx *cx, Arena *arena, const LogicalColumns *columns, con
  * writer.
  */
 STATUS arrow_writer_init(ArrowWriter *w, Ctx *cx, Arena *arena, const ArrowField *fields, uint32_t n_fields);
+/* From now on an infinite date, timestamp or interval gets a finite substitute, and is counted in *io_count. */
+void arrow_writer_adjust(ArrowWriter *w, uint64_t *io_count);
 /* Frees the writer's buffers and zeroes it. */
 void arrow_writer_done(ArrowWriter *w);
 

@@ -84,6 +84,7 @@ int rdb_insert_arrow(rdb_stmt *stmt, struct ArrowArrayStream *stream)
     arena_init(&in.fields, conn_budget(c), ARENA_BLOCK_BYTES);
     arena_init(&in.scratch, conn_budget(c), ARENA_BLOCK_BYTES);
     arrow_reader_init(&in.reader, &in.fields);
+    in.reader.adjusted = stmt->adjusts_arrow ? &stmt->adjusted : NULL;
     rdb_reset(stmt);
     stmt->added.feed = (ParamFeed){.n_rows = SIZE_MAX, .fill = fill, .fill_arg = &in};
     c->in_text = stmt; /* so the stream's calls on the connection are refused */

@@ -79,6 +79,9 @@ static Status write_schema(Stream *s)
     const uint32_t n = s->stmt->columns->n;
     TRY(arrow_fields_of(&s->cx, &s->fields, s->stmt->columns, &s->columns));
     TRY(arrow_writer_init(&s->writer, &s->cx, &s->fields, s->columns, n));
+    if (s->stmt->adjusts_arrow) {
+        arrow_writer_adjust(&s->writer, &s->stmt->adjusted);
+    }
     if (s->take != NULL) {
         return arrow_export_schema(s->columns, n, s->schema) ? ST_OK : ctx_nomem(&s->cx, n * sizeof *s->schema);
     }
@@ -137,6 +140,17 @@ static int run(Stream s)
     arena_done(&s.scratch);
     arena_done(&s.fields);
     return s.answer;
+}
+
+int64_t rdb_adjust_arrow(rdb_stmt *stmt, int adjusts)
+{
+    if (stmt == NULL) {
+        return 0;
+    }
+    const uint64_t adjusted = stmt->adjusted;
+    stmt->adjusted = 0;
+    stmt->adjusts_arrow = adjusts != 0;
+    return (int64_t)adjusted;
 }
 
 int rdb_write_arrow(rdb_stmt *stmt, int (*write)(void *arg, const void *bytes, size_t length), void *arg)

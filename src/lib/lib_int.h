@@ -105,6 +105,8 @@ struct rdb_stmt {
     char tag[STMT_TAG_BYTES];
     bool is_set_aside; /* of this run; its values are then written in `style` */
     ValueStyle style;
+    bool adjusts_arrow; /* rdb_adjust_arrow */
+    uint64_t adjusted;  /* values since its last call */
 };
 
 /* ---- connections (connection.c) ---- */

@@ -15,7 +15,7 @@ test('lib/test_package', python, args: [files('test_package.py'), meson.project_
 test('lib/test_entry_point', python, args: [files('test_entry_point.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
 test('lib/test_kubernetes', python, args: [files('test_kubernetes.py'), rustdb_program], suite: 'lib', protocol: 'tap', timeout: 600)
 if not sanitized
-  foreach name : ['test_python', 'test_python_core', 'test_python_frames', 'test_python_workers']
+  foreach name : ['test_python', 'test_python_core', 'test_python_frames', 'test_python_notebook', 'test_python_workers']
     test('lib/' + name, python, args: [files(name + '.py'), meson.project_build_root()], depends: [python_core, rustdb_program],
       suite: 'lib', protocol: 'tap', timeout: 600)
   endforeach

@@ -235,7 +235,7 @@ def a_load_that_fails_leaves_nothing():
     with ENGINE.connect(autocommit=True) as c:
         c.execute("create temp table old(n int)")
         for name, values, cause in (("old", [1.0] * 3000 + [1.5], 'column "n"'), ("old", [2**31], "out of range"),
-                                    ("new", pa.array([1], pa.timestamp("ns")), "nanoseconds"), ("new", ["\0"], "0x00"),
+                                    ("new", ["\0"], "0x00"),
                                     ("new", pa.array([b"\xff"]).view(pa.string()), "0xff"),
                                     ("old", [2.0**31], "out of range"), ("old", [{"a": 1}], 'column "n"')):
             with raises(rustdb.DatabaseError, cause):

@@ -55,10 +55,15 @@ static PyObject *read_frame(Session *s, rdb_stmt *stmt)
     return &f->head;
 }
 
-PyObject *frame_new(Session *s, Statement *st, PyObject *Py_UNUSED(arg))
+PyObject *frame_new(Session *s, Statement *st, PyObject *adjusts)
 {
     PyObject *columns = statement_columns(st->stmt);
-    return columns != NULL ? Py_BuildValue("NN", read_frame(s, st->stmt), columns) : NULL;
+    if (columns == NULL) {
+        return NULL;
+    }
+    rdb_adjust_arrow(st->stmt, adjusts == Py_True);
+    PyObject *frame = read_frame(s, st->stmt);
+    return Py_BuildValue("NNL", frame, columns, (long long)rdb_adjust_arrow(st->stmt, 0));
 }
 
 /* ---- the stream ---- */

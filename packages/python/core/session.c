@@ -22,9 +22,14 @@ static void begin_turn(Session *s)
     calling = NULL;
 }
 
+static bool take_turn(Session *s)
+{
+    return s->holder == PyThread_get_thread_ident() ? s->owner == 0 : PyThread_acquire_lock(s->turn, NOWAIT_LOCK);
+}
+
 bool session_try_enter(Session *s)
 {
-    if (s->is_inherited || !PyThread_acquire_lock(s->turn, NOWAIT_LOCK)) {
+    if (s->is_inherited || !take_turn(s)) {
         return false;
     }
     begin_turn(s);
@@ -33,7 +38,7 @@ bool session_try_enter(Session *s)
 
 bool session_await_turn(Session *s, bool heeds_signals)
 {
-    for (bool has_turn = PyThread_acquire_lock(s->turn, NOWAIT_LOCK); !has_turn;) {
+    for (bool has_turn = take_turn(s); !has_turn;) {
         if (heeds_signals && PyErr_CheckSignals() < 0) {
             return false;
         }
@@ -105,7 +110,9 @@ void session_leave(Session *s)
     }
     calling = s->outer;
     s->owner = 0;
-    PyThread_release_lock(s->turn);
+    if (s->holder == 0) {
+        PyThread_release_lock(s->turn);
+    }
 }
 
 int session_check(Session *s, int answer)
@@ -221,6 +228,11 @@ static PyObject *set_autocommit(Session *s, PyObject *value)
     return Py_NewRef(Py_None);
 }
 
+static PyObject *has_autocommit(Session *s, PyObject *Py_UNUSED(args))
+{
+    return PyBool_FromLong(s->autocommit);
+}
+
 static PyObject *loaders(Session *s, PyObject *Py_UNUSED(args))
 {
     return Py_NewRef(s->loaders);
@@ -280,6 +292,22 @@ static PyObject *next_notification(Session *s, PyObject *args)
                                 : NULL;
 }
 
+/* Other threads wait until the function has returned, so a savepoint that it sets covers only its own statements. */
+static PyObject *call_alone(Session *s, PyObject *function)
+{
+    if (!session_enter(s, NULL)) {
+        return NULL;
+    }
+    const unsigned long outer_holder = s->holder;
+    s->holder = s->owner;
+    session_leave(s);
+    PyObject *result = PyObject_CallNoArgs(function);
+    begin_turn(s);
+    s->holder = outer_holder;
+    session_leave(s);
+    return result;
+}
+
 static PyObject *run(Session *s, PyObject *args, StatementUse *use)
 {
     PyObject *sql, *parameters, *arg = Py_None;
@@ -312,14 +340,16 @@ static PyMethodDef methods[] = {
     {"execute_many", (PyCFunction)session_execute_many, METH_VARARGS, "(sql, sets of parameters) -> count, or -1"},
     {"copy", (PyCFunction)copy, METH_VARARGS, "(sql, parameters, file) -> count"},
     {"write_ipc", (PyCFunction)write_ipc, METH_VARARGS, "(sql, parameters, file)"},
-    {"frame", (PyCFunction)frame, METH_VARARGS, "(sql, parameters) -> (Frame, columns)"},
-    {"load", (PyCFunction)session_load, METH_VARARGS, "(function that gives an INSERT, stream) -> count"},
+    {"frame", (PyCFunction)frame, METH_VARARGS, "(sql, parameters, adjusts) -> (Frame, columns, values adjusted)"},
+    {"load", (PyCFunction)session_load, METH_VARARGS, "(function that gives an INSERT, stream) -> (count, times rounded)"},
+    {"call_alone", (PyCFunction)call_alone, METH_O, "(function) -> its result"},
     {"parameter_types", (PyCFunction)session_parameter_types, METH_O, "(sql) -> OIDs, or None if it is not valid"},
     {"loaders", (PyCFunction)loaders, METH_NOARGS, "() -> a dict, which may be changed before the first statement"},
     {"state", (PyCFunction)state, METH_NOARGS, "() -> 'I', 'T' or 'E'"},
     {"has_native_frames", (PyCFunction)has_native_frames, METH_NOARGS, "() -> bool, by compatibility_level"},
     {"end", (PyCFunction)end, METH_O, "(commits) -> the state before"},
     {"set_autocommit", (PyCFunction)set_autocommit, METH_O, "(bool)"},
+    {"has_autocommit", (PyCFunction)has_autocommit, METH_NOARGS, NULL},
     {"next_notification", (PyCFunction)next_notification, METH_VARARGS, "(ms) -> (channel, payload, pid) or None"},
     {"cancel", (PyCFunction)cancel, METH_NOARGS, NULL},
     {"close", (PyCFunction)close_session, METH_NOARGS, NULL},

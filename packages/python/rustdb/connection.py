@@ -9,7 +9,7 @@ import weakref
 from collections.abc import Callable, Iterable
 from typing import IO, Any, NamedTuple, Self
 
-from . import analysis, frames, loading
+from . import analysis, atomic, frames, loading, variables
 from .cursor import Cursor
 from .errors import DatabaseError, OperationalError, ProgrammingError
 from .statement import Parameters
@@ -112,15 +112,19 @@ class Connection:
         """From another thread: the statement that is running fails with 57014."""
         self._session.cancel()
 
-    def df(self, sql: str, parameters: Parameters | None = None) -> Any:
-        """Gives a pandas.DataFrame for analyses: a numeric is float64, and a date is datetime64."""
-        with analysis.showing(self.notices):
-            return analysis.to_pandas(self._session, sql, parameters)
+    def df(self, sql: str, parameters: Parameters | None = None, *, numbers: bool = False) -> Any:
+        """Gives a pandas.DataFrame for analyses: a numeric is float64, and a date is datetime64.
 
-    def pl(self, sql: str, parameters: Parameters | None = None) -> Any:
-        """Gives a polars.DataFrame for analyses: a numeric is Float64."""
+        The query can name a frame in a variable of the caller. A failure undoes only this call. With `numbers`, money
+        and vectors are floats instead of strings.
+        """
         with analysis.showing(self.notices):
-            return analysis.to_polars(self._session, sql, parameters)
+            return analysis.to_pandas(self._session, sql, parameters, variables.of_caller(), numbers)
+
+    def pl(self, sql: str, parameters: Parameters | None = None, *, numbers: bool = False) -> Any:
+        """Gives a polars.DataFrame for analyses, in which a numeric is Float64. Otherwise it is like `df`."""
+        with analysis.showing(self.notices):
+            return analysis.to_polars(self._session, sql, parameters, variables.of_caller(), numbers)
 
     def arrow_stream(self, sql: str, parameters: Parameters | None = None) -> bytes:
         """Gives the rows of a statement in Arrow's IPC stream format. It needs no other package."""
@@ -150,12 +154,17 @@ class Connection:
             return polars.read_ipc_stream(self.arrow_stream(sql, parameters))
         return polars.DataFrame(frames.read(self._session, sql, parameters, "polars"))
 
-    def load(self, table: str, frame: Any, *, schema: str | None = None) -> int:
+    def load(self, table: str, frame: Any, *, schema: str | None = None, replace: bool = False) -> int:
         """Inserts a frame, or any other Arrow stream, by the names of its columns, and gives the number of rows.
 
-        A missing table is created. Names count as they are written, with their case.
+        A missing table is created, and with `replace` an existing one is dropped first. Names count as they are
+        written, with their case. A failure undoes only this call.
         """
-        return loading.load(self._session, table, frame, schema)
+        return loading.load(self._session, table, frame, schema, replace)
+
+    def register(self, name: str, frame: Any) -> None:
+        """Copies a frame into a temporary table, or replaces that, for all later statements of the connection."""
+        atomic.run(self._session, lambda: variables.load_temporary(self._session, name, frame), needs_block=True)
 
     def copy(self, sql: str, file: IO[bytes]) -> int:
         """Runs COPY FROM STDIN or COPY TO STDOUT with a binary file, and gives the number of rows."""

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 
 class Warning(builtins.Warning):
-    """Issued through `warnings` when a value has to be rounded, and for the notices of `df` and `pl`."""
+    """Issued through `warnings` when a value has to be changed, and for the notices of `df` and `pl`."""
 
 
 class Diagnostic(NamedTuple):

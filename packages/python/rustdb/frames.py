@@ -28,7 +28,7 @@ def distinct(names: tuple[str, ...]) -> Iterator[str]:
 
 def read(session: Any, sql: str, parameters: Parameters | None, library: str) -> Any:
     """Gives an Arrow stream with the names and types that the library can work with."""
-    frame, columns = session.frame(sql, parameters)
+    frame, columns, _ = session.frame(sql, parameters)
     if not session.has_native_frames():
         return frame
     is_polars = library == "polars"  # It has neither intervals nor decimals of 256 bits.

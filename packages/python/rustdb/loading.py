@@ -4,10 +4,11 @@ import datetime
 import importlib
 import itertools
 import re
+import warnings
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from . import errors, native, objects, values
+from . import atomic, errors, native, objects, values
 from .statement import quoted
 
 # By the beginning of Arrow's format string.
@@ -23,6 +24,8 @@ UNROUNDED = {700: ("numeric", "smallint"), 701: ("numeric", "smallint", "integer
              1114: ("timestamp without time zone",), 1184: ("timestamp with time zone",), 790: ("numeric", "text")}
 DECLARED_TYPES = ("SELECT attname, pg_catalog.format_type(atttypid, atttypmod) FROM pg_catalog.pg_attribute"
                   " WHERE attrelid = pg_catalog.to_regclass(%s)")
+PLACE = ("SELECT nspname, relname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace"
+         " WHERE c.oid = pg_catalog.to_regclass(%s)")
 
 
 class Field(NamedTuple):
@@ -177,33 +180,37 @@ def refusing_to_round(names: list[str]) -> Iterator[None]:
         raise
 
 
-@contextlib.contextmanager
-def transaction(session: Any) -> Iterator[None]:
-    """For several statements of a connection with autocommit."""
-    try:
-        session.execute("BEGIN", None)
-        yield
-        session.end(True)
-    finally:
-        if not session.is_closed():
-            session.end(False)
+def drop(session: Any, target: str) -> str:
+    """Gives the name under which the table's successor lies in the same schema."""
+    for schema, table in list(session.execute(PLACE, [target])):
+        target = f"{quoted(schema)}.{quoted(table)}"
+        session.execute(f"DROP TABLE {target}", None)
+    return target
 
 
-def load(session: Any, table: str, frame: Any, schema: str | None) -> int:
+def load(session: Any, table: str, frame: Any, schema: str | None, replaces: bool) -> int:
     target = quoted(table) if schema is None else f"{quoted(schema)}.{quoted(table)}"
-    declared: dict[str, str] = dict(session.execute(DECLARED_TYPES, [target]))
+    declared: dict[str, str] = {}
+    if not replaces:
+        declared = atomic.run(session, lambda: dict(session.execute(DECLARED_TYPES, [target])))
     source = Source(frame, declared)
     fields = fields_of(source.stream)
     names = [quoted(field.name) for field in fields]
     types = [source.types.get(field.name) or sql_type(field, field.name) for field in fields]
 
-    def insert(targets: Any) -> str:
+    def insert(into: str, targets: Any) -> str:
         cells = map(cell, itertools.count(1), types, targets or itertools.repeat(0),
                     (declared.get(field.name) for field in fields))
-        return f"INSERT INTO {target} ({', '.join(names)}) VALUES ({', '.join(cells)})"
+        return f"INSERT INTO {into} ({', '.join(names)}) VALUES ({', '.join(cells)})"
 
-    with transaction(session) if not declared and session.state() == "I" else contextlib.nullcontext():
+    def write() -> Any:
+        into = drop(session, target) if replaces else target
         if not declared:
-            session.execute(f"CREATE TABLE {target} ({', '.join(map(' '.join, zip(names, types)))})", None)
+            session.execute(f"CREATE TABLE {into} ({', '.join(map(' '.join, zip(names, types)))})", None)
         with refusing_to_round(names):
-            return int(session.load(lambda: insert(session.parameter_types(insert(None))), source.stream))
+            return session.load(lambda: insert(into, session.parameter_types(insert(into, None))), source.stream)
+
+    count, rounded = atomic.run(session, write, needs_block=not declared)
+    if rounded:
+        warnings.warn(f"times with nanoseconds were rounded to microseconds: {rounded}", errors.Warning, 3)
+    return int(count)

@@ -1,0 +1,160 @@
+"""What a notebook needs of the Python package: failures that cost nothing, frames by name, and ordinary values.
+
+    tests/lib/test_python_notebook.py BUILD
+
+`make clients` has the libraries that most of the cases need.
+"""
+import datetime
+import signal
+import threading
+import warnings
+
+from python_package import ENGINE, one, optional, raises, run, rustdb
+
+
+def read(c, sql):
+    return rustdb.analysis.read(c._session, sql, None).stream
+
+
+def a_failure_undoes_only_its_own_call():
+    with ENGINE.connect() as c:
+        with raises(rustdb.ProgrammingError, "shpo"):
+            read(c, "select shpo")
+        assert not c.in_transaction
+        c.load("sale", read(c, "select 1 n"), schema="pg_temp")
+        c.execute("savepoint mine; insert into sale values (2)")
+        for sql in "select shpo from sale", "insert into sale values (3); select 1 / 0", "select '24:00'::time", "selec":
+            with raises(rustdb.DatabaseError):
+                read(c, sql)
+        for table, sql in ("sale", "select 1.5 n"), ("sale", "select 1 other"), ("pg_catalog", "select 1 xmin"):
+            with raises(rustdb.DatabaseError):
+                c.load(table, read(c, sql))
+        assert one(c, "select sum(n) from sale") == 3
+        c.execute("rollback to mine")
+        assert one(c, "select sum(n) from sale") == 1
+        with raises(rustdb.ProgrammingError):
+            c.execute("select shpo")
+        with raises(rustdb.DatabaseError, "aborted"):
+            read(c, "select 1")
+        c.rollback()
+
+
+def an_interrupt_undoes_only_its_own_call():
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    with ENGINE.connect() as c:
+        c.execute("create temp table t as select 1 n")
+        with raises(KeyboardInterrupt):
+            signal.setitimer(signal.ITIMER_REAL, 1)
+            read(c, "select pg_sleep(600)::text")
+        assert one(c, "table t") == 1
+
+
+def a_text_may_still_control_its_transaction():
+    with ENGINE.connect() as c:
+        c.execute("begin")
+        read(c, "/* first */ SET TRANSACTION ISOLATION LEVEL serializable; select 1")
+        read(c, "savepoint a; select 1")
+        c.execute("rollback to a")
+        read(c, "commit; begin; select 1")
+        with raises(rustdb.ProgrammingError):
+            read(c, "select case when true then '; commit' end, shpo -- ; commit")
+        assert one(c, "select 1") == 1
+
+
+def a_failure_undoes_nothing_of_another_thread():
+    def insert():
+        for _ in range(300):
+            c.execute("insert into t values (1)")
+
+    with ENGINE.connect() as c:
+        c.execute("create temp table t (n int)")
+        writer = threading.Thread(target=insert)
+        writer.start()
+        while writer.is_alive():
+            with raises(rustdb.DataError):
+                read(c, "select 1 / (random() * 0)::int from pg_sleep(0.001)")
+        assert one(c, "select count(*) from t") == 300
+
+
+def a_load_replaces_a_table_where_it_lies():
+    for autocommit in False, True:
+        with ENGINE.connect(autocommit=autocommit) as c:
+            c.execute("create temp table t as select 1 n")
+            assert c.load("t", read(c, "select 'a' s"), replace=True) == 1
+            with raises(rustdb.DatabaseError, "xmin"):
+                c.load("t", read(c, "select 1 xmin"), replace=True)
+            c.execute("create temp view v as table t")
+            with raises(rustdb.DatabaseError, "depend"):
+                c.load("t", read(c, "select 2 n"), replace=True)
+            c.load("new", read(c, "select 2 n"), schema="pg_temp", replace=True)
+            assert c.execute("select * from pg_temp.t, new").fetchall() == [("a", 2)]
+            assert c.in_transaction != autocommit
+
+
+def a_query_names_frames_in_variables():
+    pa, pd, pl = optional("pyarrow"), optional("pandas"), optional("polars")
+    Sale, shop = pd.DataFrame({"id": [1, 1, 2], "n": [9, 4, 5]}), pl.DataFrame({"id": [1], "name": ["a"]})
+    pg_am = extra = pa.table({"more": [100]})
+    sql = "select name, sum(n) + more from Sale join shop using (id), extra where n > %s group by name, more"
+    for autocommit in False, True:
+        with ENGINE.connect(autocommit=autocommit) as c:
+            assert c.pl(sql, [0]).rows() == [("a", 100 + Sale["n"][:2].sum())]
+            assert list(c.df("select * from extra a, extra b").iloc[0]) == [extra["more"][0].as_py()] * 2
+            assert list(c.df("table pg_am").columns) != pg_am.column_names
+            for typo in "select shpo from shop", "table sql", "table public.shop", "select * from shop, slae":
+                with raises(rustdb.ProgrammingError, "does not exist"):
+                    c.df(typo)
+            assert one(c, "select count(*) from pg_class where relnamespace = pg_my_temp_schema()") == 0
+            c.register("kept", shop)
+            c.register("kept", Sale)
+            assert one(c, "select sum(n) from kept") == 18 and c.in_transaction != autocommit
+
+
+def infinite_times_become_the_ends_of_pythons_range():
+    optional("pandas"), optional("polars")
+    sql = ("select v::date d, v::timestamp t, v::timestamptz z, v::interval i, array[v::date] a"
+           " from unnest(%s::text[]) v")
+    ends = [["infinity", "-infinity", None]]
+    with ENGINE.connect(autocommit=True) as c:
+        with raises(rustdb.Warning, "infinite times"):
+            c.df(sql, ends)
+        for zone in "Pacific/Kiritimati", "America/Adak":
+            c.execute(f"set timezone = '{zone}'")
+            with warnings.catch_warnings(action="ignore"):
+                late, early, _ = c.pl(sql, ends).rows()
+                frame = c.df(sql, ends)
+            assert late[:2] == (datetime.date.max, datetime.datetime.max) and late[2].year == 9999
+            assert early[:2] == (datetime.date.min, datetime.datetime.min) and early[2].year == 1
+            assert late[3] == -early[3] == datetime.timedelta(106751) and late[4] == [datetime.date.max]
+            assert list(frame["t"] > "2020-01-01") == [True, False, False] and "9999" in str(frame)
+        with raises(rustdb.DataError, "infinity"):
+            c.arrow(sql, ends)
+
+
+def nanoseconds_are_rounded_with_a_warning():
+    pd, pl = optional("pandas"), optional("polars")
+    frame = pd.DataFrame({"at": pd.to_datetime([1700000000122999907]), "lasts": pd.to_timedelta([1499])})
+    with ENGINE.connect() as c:
+        for given in frame, pl.from_pandas(frame):
+            with raises(rustdb.Warning, "nanoseconds"):
+                c.load("t", given, schema="pg_temp", replace=True)
+            assert c.execute("select at::text, lasts::text from t").fetchall() == [
+                ("2023-11-14 22:13:20.123", "00:00:00.000001")]
+
+
+def money_and_vectors_are_numbers_on_request():
+    optional("pandas"), optional("polars")
+    sql = "values ('-1234567.25'::money, '[1,-2.5e-8]'::vector, '[0.5]'::halfvec, '$1'), (null, null, null, null)"
+    with ENGINE.connect() as c:
+        c.execute("create extension vector")
+        assert c.pl(sql).row(0) == tuple(c.df(sql).iloc[0]) == ("-$1,234,567.25", "[1,-2.5e-08]", "[0.5]", "$1")
+        for price, vector, half, text in c.pl(sql, numbers=True).row(0), c.df(sql, numbers=True).iloc[0]:
+            assert (price, list(half), text) == (-1234567.25, [0.5], "$1") and abs(vector[1] + 2.5e-8) < 1e-14
+        assert c.pl(sql, numbers=True).row(1) == (None,) * 4 and c.df(sql, numbers=True).iloc[1].isna().all()
+        c.rollback()
+
+
+run(a_failure_undoes_only_its_own_call, an_interrupt_undoes_only_its_own_call, a_text_may_still_control_its_transaction,
+    a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies, a_query_names_frames_in_variables,
+    infinite_times_become_the_ends_of_pythons_range, nanoseconds_are_rounded_with_a_warning,
+    money_and_vectors_are_numbers_on_request)
