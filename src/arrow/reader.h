@@ -20,8 +20,9 @@ typedef struct ArrowReader {
     bool has_schema;
     ArrowSource *columns;
     uint32_t n_columns;
-    uint32_t rows;      /* of the current batch */
-    uint64_t *adjusted; /* if the caller sets it, arrow_import_schema allows nanoseconds, and their rounding counts here */
+    uint32_t rows; /* of the current batch */
+    uint64_t
+        *adjusted; /* if the caller sets it, arrow_import_schema allows nanoseconds, and their rounding counts here */
 } ArrowReader;
 
 /* Initializes a reader without a schema. All its memory is in `arena`, so it needs no cleanup. */

@@ -216,8 +216,10 @@ bool description_has_same_schema(Str a, Str b)
     take_head(&rest_a, &x);
     take_head(&rest_b, &y);
     return x.table.oid == y.table.oid && x.table.root == y.table.root && x.table.kind == y.table.kind &&
-           x.table.identity == y.table.identity && x.table.has_key == y.table.has_key && x.is_permanent == y.is_permanent &&
-           str_eq((Str){rest_a.at, (size_t)(rest_a.end - rest_a.at)}, (Str){rest_b.at, (size_t)(rest_b.end - rest_b.at)});
+           x.table.identity == y.table.identity && x.table.has_key == y.table.has_key &&
+           x.is_permanent == y.is_permanent &&
+           str_eq((Str){rest_a.at, (size_t)(rest_a.end - rest_a.at)},
+                  (Str){rest_b.at, (size_t)(rest_b.end - rest_b.at)});
 }
 
 Status description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out)

@@ -80,9 +80,10 @@ static Status authorize_dropped(Decoder *d, const FeedTable *changed, TableRight
     TRY(feed_access_to_dropped(d->session, changed, out_visible));
     if (!*out_visible && !rights->has_warned) {
         rights->has_warned = true;
-        session_notice(d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
-                       "The table has been dropped, and with it the privileges and policies by which the role could read it.",
-                       "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
+        session_notice(
+            d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
+            "The table has been dropped, and with it the privileges and policies by which the role could read it.",
+            "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
     }
     return ST_OK;
 }

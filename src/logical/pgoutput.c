@@ -254,7 +254,9 @@ static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, 
     strbuf_putc(&d->message, '\0'); /* The mark and the length are filled in when they are known. */
     put_be32(&d->message, 0);
     const size_t start = d->message.len;
-    TRY(p->options.binary ? feed_value_binary(&d->fx, table, row, column, &d->message, &is_binary) : ST_OK);
+    if (p->options.binary) {
+        TRY(feed_value_binary(&d->fx, table, row, column, &d->message, &is_binary));
+    }
     if (!is_binary) {
         TRY(feed_value_text(&d->fx, table, row, column, &d->message));
         TRY(convert_from(d, start));

@@ -183,7 +183,9 @@ static Status forget_if_gone(Session *s, const TableCounts *v, size_t n)
         CatRow row = {0};
         TRY(ctx_poll(&s->cx));
         TRY(cat_find_one(&s->cx, &s->view, pg_class_oid_index, &key, 1, &row));
-        TRY(row.values == NULL ? cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row) : ST_OK);
+        if (row.values == NULL) {
+            TRY(cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row));
+        }
         if (row.values == NULL) {
             table_counts_forget(s->engine, v[i].database, v[i].relation);
         }

@@ -54,7 +54,9 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     site->type = type;
     site->facts = e->facts;
     site->scalar = pl_scalar_compile(&site->arena, e, site->inputs.v);
-    TRY(site->scalar == NULL && !edits ? pl_direct_compile(site, e) : ST_OK);
+    if (site->scalar == NULL && !edits) {
+        TRY(pl_direct_compile(site, e));
+    }
     site->env = (ExprEnv){
         .facts = &s->facts, .met_long_values = &site->run->met_long_values, .long_values = &site->run->long_cache};
     return expr_state_new(&s->cx, program, &site->env, 1, &site->arena, &site->state);
@@ -180,7 +182,9 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
     }
     if (site->direct != NULL) {
         const ExprParam *value = NULL;
-        TRY(is_mutable ? frame_see_changes(run->frame) : ST_OK);
+        if (is_mutable) {
+            TRY(frame_see_changes(run->frame));
+        }
         TRY(pl_direct_eval(run->s, site->direct, &value));
         if (LIKELY(value != NULL)) {
             out_value->v = *value;

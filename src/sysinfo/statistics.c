@@ -136,7 +136,9 @@ COUNT_FN(xact_deleted, in_transaction(r, RELATION_DELETED))
 static Status put_routine_count(SysRow *r, RelationCount kind, uint64_t calls, uint64_t count)
 {
     CatRow row = {0};
-    TRY(calls > 0 ? sys_find(r, pg_proc_oid_index, sys_oid(r, 0), &row) : ST_OK);
+    if (calls > 0) {
+        TRY(sys_find(r, pg_proc_oid_index, sys_oid(r, 0), &row));
+    }
     if (kind == ROUTINE_CALLS) {
         r->value.i64 = (int64_t)count;
     } else {

@@ -54,9 +54,9 @@ typedef struct Session {
     PyObject head;
     rdb_conn *conn; /* NULL: closed */
     PyThread_type_lock turn;
-    unsigned long owner; /* the thread that has the turn; 0 = none */
+    unsigned long owner;  /* the thread that has the turn; 0 = none */
     unsigned long holder; /* the thread that keeps the turn between its calls, in call_alone; 0 = none */
-    unsigned cancels;    /* counts the calls of cancel() */
+    unsigned cancels;     /* counts the calls of cancel() */
     bool autocommit;
     bool streams_alone;     /* A result may be under way outside of a transaction block. */
     _Atomic bool is_closed; /* Whoever ends the next turn disconnects. */

@@ -636,7 +636,9 @@ static Status check_new_foreign_key(Ddl *d, ForeignKey *f, const CatConstraintNe
     if (rows) { /* A new table is placed later. */
         TRY(placement_check_foreign_key(d->cx, d->v, f->child, &c));
     }
-    TRY(rows && is_of_new_column ? is_left_empty(d, &f->child->columns[f->keys[0] - 1], &is_empty) : ST_OK);
+    if (rows && is_of_new_column) {
+        TRY(is_left_empty(d, &f->child->columns[f->keys[0] - 1], &is_empty));
+    }
     return k->not_valid || is_empty ? ST_OK : refuse_orphans(d, f->child, f->parent, &c);
 }
 

@@ -58,7 +58,8 @@ static bool decode_entry(StatementTable *t, Str *io_bytes, size_t entries_max)
         memchr(part.p, 0, part.len) != NULL) {
         return false;
     }
-    statement_table_add(t, NULL, &entry.key, (StatementText){.sql = part, .keeps_comments = true}, &entry.sums, entries_max);
+    statement_table_add(t, NULL, &entry.key, (StatementText){.sql = part, .keeps_comments = true}, &entry.sums,
+                        entries_max);
     return true;
 }
 

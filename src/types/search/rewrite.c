@@ -104,7 +104,9 @@ static Status read_sorted(FnCtx *fx, Str value, Term *out)
 static Status make_substitute(FnCtx *fx, const Rule *rule, Term *out)
 {
     *out = (Term){0};
-    TRY(rule->substitute != NULL ? make_term(fx, rule->substitute, false, out) : ST_OK);
+    if (rule->substitute != NULL) {
+        TRY(make_term(fx, rule->substitute, false, out));
+    }
     out->is_substitute = true;
     return ST_OK;
 }
@@ -183,7 +185,9 @@ static Status make_tree(FnCtx *fx, const Term *term, const TsNode **out)
         return ST_OK;
     }
     TRY(make_tree(fx, &operands->v[0], &node.right));
-    TRY(node.kind != TS_NOT ? make_tree(fx, &operands->v[1], &node.left) : ST_OK);
+    if (node.kind != TS_NOT) {
+        TRY(make_tree(fx, &operands->v[1], &node.left));
+    }
     TRY(ts_new_node(fx, node, out));
     for (uint32_t i = operands->n - 1; i > 1; i--) {
         node.right = *out;
@@ -196,14 +200,18 @@ static Status make_tree(FnCtx *fx, const Term *term, const TsNode **out)
 static Status write_term(FnCtx *fx, const Term *term, Str *out)
 {
     const TsNode *root = NULL;
-    TRY(term->node != NULL ? make_tree(fx, term, &root) : ST_OK);
+    if (term->node != NULL) {
+        TRY(make_tree(fx, term, &root));
+    }
     return ts_make_query(fx, root, out);
 }
 
 Status ts_sort_query(FnCtx *fx, Str query, Str *out)
 {
     Term term = {0};
-    TRY(ts_count(query) > 0 ? read_sorted(fx, query, &term) : ST_OK);
+    if (ts_count(query) > 0) {
+        TRY(read_sorted(fx, query, &term));
+    }
     return write_term(fx, &term, out);
 }
 
