@@ -1,5 +1,6 @@
 /*
- * cli/complete.c: what a Tab may complete: commands of the shell, keywords, tables, files, databases, columns of the tables that the statement names.
+ * cli/complete.c: what a Tab may complete: commands of the shell, keywords, tables, files, databases, roles, extensions,
+ * settings, and columns of the tables that the statement names.
  *
  * Names come from the catalog at each Tab, as in psql, so they are always those of now. In a failed transaction there are keywords alone.
  */
@@ -213,13 +214,13 @@ static void offer_columns(Shell *s, Completions *out, Str statement, Str word)
     strbuf_done(&sql);
 }
 
-/* `names`: DATABASES or ROLES. */
-static void offer_for_connecting(Shell *s, Completions *out, const char *names, Str word)
+/* `names` is a query with the column "name". A name that needs quotes is found also without the first one. */
+static void offer_from_query(Shell *s, Completions *out, const char *names, Str word)
 {
     StrBuf sql;
     strbuf_init(&sql, &s->budget);
     strbuf_printf(&sql, "SELECT name FROM (%s) x WHERE ", names);
-    append_begins(&sql, "name", word);
+    append_begins(&sql, word.len > 0 && word.p[0] == '"' ? "name" : "pg_catalog.ltrim(name, '\"')", word);
     strbuf_printf(&sql, " ORDER BY 1 LIMIT %d", NAMES_MAX);
     offer_names(s, out, &sql);
     strbuf_done(&sql);
@@ -314,10 +315,32 @@ static void complete_command(Shell *s, Str command, Completions *out)
         }
     } else if (str_eq(t.name, STR_LIT("\\c")) || str_eq(t.name, STR_LIT("\\connect"))) {
         if (t.position <= 2) {
-            offer_for_connecting(s, out, t.position == 1 ? DATABASES : ROLES, t.word);
+            offer_from_query(s, out, t.position == 1 ? DATABASES : ROLES, t.word);
         }
     } else {
         offer_tables(s, out, t.word);
+    }
+}
+
+/* A word without quotes means the same name in any case. */
+static void complete_place(Shell *s, const NamePlace *place, Str word, Completions *out)
+{
+    char *folded = strndup(word.p, word.len);
+    if (folded == NULL) {
+        return;
+    }
+    for (char *p = folded; folded[0] != '"' && *p != '\0'; p++) {
+        *p = (char)tolower((unsigned char)*p);
+    }
+    offer_from_query(s, out, place->names, str_from(folded));
+    free(folded);
+    for (const char *keyword = place->keywords; *keyword != '\0'; keyword += *keyword == ' ') {
+        const size_t len = strcspn(keyword, " ");
+        offer_keyword(out, (Str){keyword, len}, word);
+        keyword += len;
+    }
+    if (out->words.n == 0) {
+        offer_keywords(out, word, false);
     }
 }
 
@@ -328,6 +351,11 @@ static void complete_statement(Shell *s, Str text, Completions *out)
     out->replaced = word.len;
     while (end > 0 && ascii_space(text.p[end - 1])) {
         end--;
+    }
+    const NamePlace *place = name_place_behind((Str){text.p, end});
+    if (place != NULL) {
+        complete_place(s, place, word, out);
+        return;
     }
     Str previous = word_before(text, end);
     bool table = false;

@@ -214,6 +214,17 @@ void copy_command(Shell *s, const char *line);         /* \copy */
 void import_in_shell(Shell *s, Args *a);               /* \import */
 const Option *import_option(size_t i);                 /* of \import; NULL: no more */
 void complete(void *shell, Str before, Completions *out);
+
+/* A place in a statement where names of one kind belong. */
+typedef struct NamePlace {
+    const char *pattern;
+    const char *names;    /* a query with the column "name" */
+    const char *keywords; /* those that may stand there too, separated by spaces */
+} NamePlace;
+
+/* The place that follows the beginning of a statement. NULL if no role, extension or setting belongs there. */
+const NamePlace *name_place_behind(Str statement);
+
 STATUS connect_shell(Shell *s,
                      Error *err); /* to where its members say; an old link is closed when the new one stands */
 

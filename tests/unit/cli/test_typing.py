@@ -163,6 +163,35 @@ def tab_completes_arguments():
         t.ask("", "shop=# ")
 
 
+def tab_completes_roles_extensions_and_settings():
+    c = shared.connect()
+    c.query("create table letters (postal_code text, cube_size int, work_days int); create role postman; create extension citext")
+    c.query("create role \"Night Shift\"")
+    with on_server() as t:
+        t.see("postgres=# ")
+        t.tab("grant sel", "ect ")
+        t.tab("on letters to postm", "an ")
+        t.tab(", Nig", "\x07")  # a name without quotes is in lower case
+        t.tab("\x7f\x7f\x7f\"Nig", 'ht Shift" ')
+        t.ask(";", "GRANT[^$]*postgres=# ")
+        t.tab("revoke all on letters from postm", "an ")
+        t.ask(";", "REVOKE[^$]*postgres=# ")
+        t.tab("alter table letters owner to postm", "an ")
+        t.ask(";", "ALTER TABLE[^$]*postgres=# ")
+        t.tab("create extension cub", "e ")
+        t.ask(";", "CREATE EXTENSION[^$]*postgres=# ")
+        t.tab("create extension uuid", 'uuid-ossp" ')
+        t.ask(";", "CREATE EXTENSION[^$]*postgres=# ")
+        t.tab("drop extension cube, ci", "text ")
+        t.ask(";", "DROP EXTENSION[^$]*postgres=# ")
+        t.tab("SET work_", "mem ")
+        t.ask("= '5MB';", "SET[^$]*postgres=# ")
+        t.tab("show dates", "tyle ")
+        t.ask(";", "ISO[^$]*postgres=# ")
+        t.tab("update letters set work_", "days ")
+        t.ask("= 1;", "UPDATE 0[^$]*postgres=# ")
+
+
 def statements_are_edited_and_watched():
     with tempfile.TemporaryDirectory() as folder:
         editor = pathlib.Path(folder, "editor")
@@ -224,7 +253,8 @@ def it_works_without_a_server():
 def main():
     global shared
     cases = (an_abandoned_statement_does_not_run, lines_are_edited_and_remembered, running_statements_are_cancelled, a_stopped_shell_goes_on,
-             conditions_show_in_the_prompt, tab_completes, tab_completes_arguments, statements_are_edited_and_watched, long_results_go_to_a_pager,
+             conditions_show_in_the_prompt, tab_completes, tab_completes_arguments, tab_completes_roles_extensions_and_settings,
+             statements_are_edited_and_watched, long_results_go_to_a_pager,
              long_statements_show_their_time, a_server_may_come_back, it_works_without_a_server)
     with server.Server(PROGRAM) as shared:
         tap.run(*(case for case in cases if case.__name__ in sys.argv[2:] or not sys.argv[2:]))
