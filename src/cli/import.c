@@ -33,7 +33,7 @@ static const Option options[] = {
     {"unpack-limit", 0, "MB", "the most that the file may unpack to; 0 = no limit", &given.words.unpack_limit, NULL,
      false},
     {"encoding", 0, "NAME", "UTF8, UTF-16, WIN1252, LATIN2, SJIS, GBK, ...", &given.words.encoding, NULL, false},
-    {"separator", 0, "CHAR", "a character, tab, space, or none for a single column", &given.words.separator, NULL,
+    {"separator", 0, "CHAR", "a character, tab, space, spaces (aligned columns), or none", &given.words.separator, NULL,
      false},
     {"quote", 0, "CHAR", "a character, or none", &given.words.quote, NULL, false},
     {"escape", 0, "CHAR", "\\ if it escapes quotes, or none if they are doubled", &given.words.escape, NULL, false},

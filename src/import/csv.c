@@ -31,6 +31,30 @@ static const char *skip_spaces(const Cursor *c, const char *p)
     return p;
 }
 
+/* Returns whether another field follows in the line. */
+static bool skip_alignment(Cursor *c)
+{
+    while (c->p < c->end && *c->p == ' ') {
+        c->p++;
+    }
+    return c->p < c->end && *c->p != '\n' && *c->p != '\r';
+}
+
+/* Moves from the end of a field to the next one. Returns false at the end of the record. */
+static inline bool take_separator(Cursor *c)
+{
+    const Dialect *d = c->dialect;
+    if (c->p == c->end || *c->p != d->separator) {
+        return false;
+    }
+    if (d->is_aligned) {
+        return skip_alignment(c);
+    }
+    c->p++;
+    c->p += d->spaced && c->p < c->end && *c->p == ' ';
+    return true;
+}
+
 static void take_bare(Cursor *c, Field *out_field)
 {
     const char separator = c->dialect->separator;
@@ -114,7 +138,10 @@ CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record
     Cursor c = {d, text.p, text.p + text.len, last, scratch, out_split};
     *out_split = (CsvSplit){0};
     out_record->n = 0;
-    for (;;) {
+    if (d->is_aligned) {
+        (void)skip_alignment(&c);
+    }
+    do {
         Field *field = &out_record->fields[MIN(out_record->n, IMPORT_COLUMNS_MAX)];
         const char *first = skip_spaces(&c, c.p);
         out_record->n++;
@@ -127,12 +154,7 @@ CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record
             take_bare(&c, field);
         }
         field->kind = d->is_typed ? typed_kind(field) : field->kind;
-        if (c.p == c.end || *c.p != d->separator) {
-            break;
-        }
-        c.p++;
-        c.p += d->spaced && c.p < c.end && *c.p == ' ';
-    }
+    } while (take_separator(&c));
     if (!last && (c.p == c.end || (*c.p == '\r' && c.p + 1 == c.end))) {
         return CSV_INCOMPLETE;
     }

@@ -92,15 +92,15 @@ static Trial try_dialect(Import *im, const Sample *sample, Dialect dialect)
 static Trial try_separator(Import *im, const Sample *sample, char separator)
 {
     const ImportOptions *o = im->options;
-    Dialect d = {separator, (char)(o->quote != 0 ? o->quote : '"'), (char)(o->escape != 0 ? o->escape : IMPORT_NONE),
-                 false, false};
+    const Dialect d = {separator, (char)(o->quote != 0 ? o->quote : '"'),
+                       (char)(o->escape != 0 ? o->escape : IMPORT_NONE), .is_aligned = o->is_aligned};
     Trial best = try_dialect(im, sample, d);
     if (o->escape == 0 && best.misquoted > 0) {
-        Trial escaped = try_dialect(im, sample, (Dialect){separator, d.quote, '\\', false, false});
+        Trial escaped = try_dialect(im, sample, (Dialect){separator, d.quote, '\\', .is_aligned = d.is_aligned});
         best = escaped.misquoted == 0 ? escaped : best;
     }
     if (o->quote == 0 && best.quoted + best.misquoted == 0) {
-        Trial single = try_dialect(im, sample, (Dialect){separator, '\'', d.escape, false, false});
+        Trial single = try_dialect(im, sample, (Dialect){separator, '\'', d.escape, .is_aligned = d.is_aligned});
         bool throughout = single.quoted >= single.regular && single.regular >= best.regular && single.regular > 0;
         best = single.misquoted == 0 && (throughout || single.regular > best.regular) ? single : best;
     }
@@ -156,6 +156,14 @@ static Status choose_separator(Import *im, const Sample *sample, Trial *out_tria
     return ST_OK;
 }
 
+/* Spaces are never taken as the separator unasked, because a column of names or addresses looks much the same. */
+static uint32_t find_aligned_width(Import *im, const Sample *sample)
+{
+    const Trial t = try_dialect(im, sample, (Dialect){' ', '"', IMPORT_NONE, .is_aligned = true});
+    const bool has_run = memmem(sample->text.p, sample->text.len, "  ", 2) != NULL;
+    return t.regular > 1 && t.regular > 4 * t.others && (has_run || t.width > 2) ? t.width : 0;
+}
+
 Status dialect_detect(Import *im, const Sample *sample, char declared_separator)
 {
     char separator = (char)(im->options->separator != 0 ? im->options->separator : declared_separator);
@@ -170,6 +178,7 @@ Status dialect_detect(Import *im, const Sample *sample, char declared_separator)
     im->shape.dialect = t.dialect;
     im->shape.dialect.spaced = t.unspaced == 0 && t.spaced > 0 && t.dialect.separator != '\t';
     im->shape.width = t.width;
+    im->shape.aligned_width = separator == 0 && t.dialect.separator == IMPORT_NONE ? find_aligned_width(im, sample) : 0;
     return ST_OK;
 }
 

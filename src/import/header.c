@@ -106,6 +106,7 @@ static Str cell(const Line *line, uint32_t column)
 typedef struct Evidence {
     uint32_t text_above_typed, typed_above_typed;
     uint32_t periods; /* 2023, 2024 above other numbers; dates or times above numbers */
+    uint32_t periods_above_nothing;
     uint32_t labels, known;
     uint32_t styled;  /* text in another style than the text below it */
     uint32_t repeats; /* text that comes again below it, or that is an address */
@@ -195,7 +196,9 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
                                          : is_year(text) && 2 * below.years < below.values;
         e->periods += is_period;
         /* The columns of the months to come are still empty. */
-        e->typed_above_typed += !is_period && (typed_below || (below.values == 0 && !(has_months && e->periods > 0)));
+        const bool is_data = !is_period && (typed_below || (below.values == 0 && !(has_months && e->periods > 0)));
+        e->typed_above_typed += is_data;
+        e->periods_above_nothing += is_data && has_months && below.values == 0 && (is_moment || is_year(text));
         return;
     }
     Name name = name_simplified(text);
@@ -217,6 +220,9 @@ static Evidence weigh_line(const Lines *lines, uint32_t head)
     Evidence e = {0};
     for (uint32_t column = 0; column < lines->v[head].record.n; column++) {
         weigh_column(lines, head, column, &e);
+    }
+    if (e.periods > 1) { /* The first years of a series may have no values in the sample. */
+        e.typed_above_typed -= e.periods_above_nothing;
     }
     return e;
 }
@@ -490,7 +496,10 @@ static Status decide_header(const Lines *lines, uint32_t start)
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",
                       record->line);
         err_detail(im->cx->err, "The line is %s.", import_show(record->raw).text);
-        err_hint(im->cx->err, "Use --header or --no-header.");
+        err_hint(im->cx->err, "%s --header or --no-header.",
+                 im->shape.aligned_width > 0
+                     ? "If spaces align the columns, use --separator spaces. For one column, use"
+                     : "Use");
         return ST_BAD_COPY_FILE_FORMAT;
     }
     im->shape.has_header = verdict != VERDICT_DATA;

@@ -62,6 +62,7 @@ typedef struct ImportOptions {
     uint64_t unpack_limit_mb; /* 0 = none */
     const char *encoding;
     char separator, quote; /* ASCII characters other than line ends, or IMPORT_NONE */
+    bool is_aligned;       /* the separator is a space, and a run of spaces counts as one */
     char escape;           /* a backslash, or IMPORT_NONE: a quote within quotes is doubled */
     char decimal;          /* '.' or ',' */
     ImportDateOrder date_order;

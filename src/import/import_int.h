@@ -13,8 +13,9 @@
 typedef struct Shape {
     Dialect dialect;
     uint32_t width;
-    uint64_t skip; /* lines above the table */
-    Shown title;   /* the first of them that is not blank; "" if there is none */
+    uint32_t aligned_width; /* if one column was detected: how many --separator spaces would give, or 0 */
+    uint64_t skip;          /* lines above the table */
+    Shown title;            /* the first of them that is not blank; "" if there is none */
     bool has_header;
     bool is_clear_header; /* it was detected by more than one sign */
     uint64_t header_line;

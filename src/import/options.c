@@ -124,8 +124,9 @@ static Status take_dialect(const ImportWords *w, Error *err, ImportOptions *o)
     int format = IMPORT_FORMAT_DETECT, escape = 0;
     TRY(take_word(w->format, formats, "--format must be csv, tsv, json, geojson, xlsx or parquet", err, &format));
     TRY(take_word(w->escape, escapes, "--escape must be \\, backslash or none", err, &escape));
-    TRY(take_character(w->separator, "--separator must be one ASCII character, tab, space or none", err,
-                       &o->separator));
+    o->is_aligned = w->separator != NULL && strcasecmp(w->separator, "spaces") == 0;
+    TRY(take_character(o->is_aligned ? "space" : w->separator,
+                       "--separator must be one ASCII character, tab, space, spaces or none", err, &o->separator));
     TRY(take_character(w->quote, "--quote must be one ASCII character or none", err, &o->quote));
     o->has_features = format == GEOJSON;
     o->format = format == TSV ? IMPORT_FORMAT_CSV : format == GEOJSON ? IMPORT_FORMAT_JSONL : (ImportFormat)format;

@@ -37,7 +37,8 @@ typedef struct Record {
 typedef struct Dialect {
     char separator, quote, escape; /* each may be IMPORT_NONE */
     bool spaced;                   /* a space follows each separator and is not part of the next field */
-    bool is_typed; /* a sheet: strings, and only they, stand in quotes, with \n and \r for line breaks */
+    bool is_typed;   /* a sheet: strings, and only they, stand in quotes, with \n and \r for line breaks */
+    bool is_aligned; /* a run of spaces separates two fields, and spaces at the ends of a line mean nothing */
 } Dialect;
 
 typedef enum CsvResult {

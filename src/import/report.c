@@ -35,7 +35,7 @@ static Status report_format(Import *im)
     const char *packed = im->content.packing == PACKED_GZIP   ? ", compressed with gzip"
                          : im->content.packing == PACKED_ZSTD ? ", compressed with zstd"
                                                               : "";
-    char separated[40] = "one column", quoted[48] = "";
+    char separated[80] = "one column", quoted[48] = "";
     if (im->is_json) {
         return report_add(im, "format", "%s%s",
                           im->layout == JSON_LINES   ? "JSON Lines"
@@ -45,6 +45,11 @@ static Status report_format(Import *im)
     }
     if (d->separator == '\t') {
         (void)snprintf(separated, sizeof separated, "separated by tabs");
+    } else if (d->is_aligned) {
+        (void)snprintf(separated, sizeof separated, "aligned by spaces");
+    } else if (im->shape.aligned_width > 0) {
+        (void)snprintf(separated, sizeof separated, "one column, which --separator spaces would split into %u",
+                       im->shape.aligned_width);
     } else if (d->separator != IMPORT_NONE) {
         (void)snprintf(separated, sizeof separated, "separated by \"%c%s\"", d->separator, d->spaced ? " " : "");
     }

@@ -23,6 +23,19 @@ static void separators(void **state)
     LOADS("weight\n1,5\n2,5\n", "weight text: 1,5/2,5/", "a list", .options.separator = IMPORT_NONE);
 }
 
+static void aligned_columns(void **state)
+{
+    (void)state;
+#define ALIGNED .options = {.separator = ' ', .is_aligned = true}
+    LOADS("  part  stock \r\n  bolt      4\n   \n\"a  b\"   17  ", PARTS "bolt|4/a  b|17/", "aligned by spaces",
+          ALIGNED);
+    REFUSES("part  stock\nbolt      4\nnut\npin       2\n", "line 3", "--pad", ALIGNED);
+#undef ALIGNED
+    REFUSES("1958  3  315.7\n1958  4  317.4\n1958 10  313.2\n", "could be a header", "--separator spaces", NO_OPTIONS);
+    LOADS("a  1\nb  2\n", "column1 text: a  1/b  2/", "--separator spaces would split into 2",
+          .options.header = IMPORT_HEADER_NO);
+}
+
 static void quotes(void **state)
 {
     (void)state;
@@ -106,6 +119,8 @@ static void headers(void **state)
     LOADS("who,whence\nLee,Oslo\nKim,Rome\n", "who text, whence text: Lee|Oslo/Kim|Rome/", "", NO_OPTIONS);
     LOADS("Lee,Oslo\nKim,Oslo\n", "column1 text, column2 text: Lee|Oslo/Kim|Oslo/", "header: none", NO_OPTIONS);
     LOADS("land,2023,2024\nPeru,5,6\n", "land text, _2023 bigint, _2024 bigint: Peru|5|6/", "", NO_OPTIONS);
+    LOADS("Month,1978,1979,1980\nMay,,5,6\nJune,,7,8\n",
+          "month text, _1978 text, _1979 bigint, _1980 bigint: May|~|5|6/June|~|7|8/", "header: line 1", NO_OPTIONS);
     LOADS("Lee,n/a\nKim,\n3,4\n", "column1 text, column2 text: Lee|n/a/Kim|~/3|4/", "",
           .options.header = IMPORT_HEADER_NO);
     LOADS("land,2024-01-01,2024-02-01,2024-03-01\nPeru,5,6,\n",
@@ -218,6 +233,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(separators),
+        cmocka_unit_test(aligned_columns),
         cmocka_unit_test(quotes),
         cmocka_unit_test(stray_quotes_join_no_rows),
         cmocka_unit_test(a_row_of_units_is_no_data),

@@ -11,7 +11,7 @@ const OTHERS = ['LATIN1', 'LATIN2', 'LATIN9', 'KOI8R', 'WIN866', 'SJIS', 'EUC_JP
 const MENUS: [name: string, label: string, Options<string>][] = [
   ['format', 'Format', same('csv', 'tsv', 'json', 'geojson', 'xlsx', 'parquet')],
   ['encoding', 'Encoding', same('UTF8', 'UTF-16LE', 'UTF-16BE', ...WINDOWS, ...OTHERS)],
-  ['separator', 'Separator', same('comma', 'semicolon', 'tab', 'pipe', 'space', 'none')],
+  ['separator', 'Separator', same('comma', 'semicolon', 'tab', 'pipe', 'space', 'spaces', 'none')],
   ['quote', 'Quote', same('"', "'", 'none')],
   ['escape', 'Escape', same('backslash', 'none')],
   ['header', 'Header', same('header', 'no-header')],
