@@ -31,6 +31,7 @@ static void build(const Traffic *t, bool allows_writes)
     budget_init(&r.budget, "fuzz", NULL, 0, 0);
     strbuf_init(&r.scratch, &r.budget);
     u64map_init(&r.shape_by_id, &r.budget);
+    u64map_init(&r.names.map, &r.budget);
     ReplaySession *s = replay_session_new(&r, t->session, STR_LIT(""));
     ASSERT(s != NULL);
     const Status st = replay_begin_request(&r, s, t); /* The pass has no sides, so nothing connects. */
@@ -68,7 +69,7 @@ static void read_file(Budget *budget, Str file)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const Str bytes = {size > 0 ? (const char *)data : "", size};
-    const TrafficHead head = traffic_head(&(Traffic){.kind = TRAFFIC_REQUEST, .flags = size % 16, .data = bytes});
+    const TrafficHead head = traffic_head(&(Traffic){.kind = TRAFFIC_REQUEST, .flags = size % 32, .data = bytes});
     Budget budget;
     StrBuf file;
     budget_init(&budget, "fuzz", NULL, 0, 0);

@@ -89,8 +89,7 @@ def harmless_differences_hide_no_real_ones():
     }
     file = record(a, *expected)
     for options in ([], ["--allow-writes"]):
-        found = {s["difference"]["statement"]: next(iter(counts(s["answers"])))
-                 for s in replay(file, a, b, *options, status=1)["shapes"] if s["difference"]}
+        found = verdicts(replay(file, a, b, *options, status=1))
         assert found == expected, found.items() ^ expected.items()
 
 
@@ -116,11 +115,92 @@ def the_rest_of_a_statement_excuses_no_changed_value():
         "select now() - '2020-01-01' + span from t": "undecided",
         "select now() - '2020-01-01'": "time",
     }
-    found = {s["difference"]["statement"]: next(iter(counts(s["answers"])))
-             for s in replay(record(a, *expected), a, b, status=1)["shapes"] if s["difference"]}
+    found = verdicts(replay(record(a, *expected), a, b, status=1))
     assert found == expected, found.items() ^ expected.items()
     file = record(a, "select nextval('s'), price from t")
     assert replay(file, a, b, "--allow-writes", status=1)["answers"]["different"] == 1
+
+
+def verdicts(report):
+    return {s["difference"]["statement"]: next(iter(counts(s["answers"]))) for s in report["shapes"] if s["difference"]}
+
+
+def a_wrong_order_is_found_wherever_it_is_asked_for():
+    a, b = copies(2, """create table w (id int, s text, kind int); insert into w values (1, 'a', 0), (2, 'B', 0);
+                        create view listed as select json_agg(s order by s) as list from w""")
+    run(b, "drop view listed", 'alter table w alter s type text collate "en-x-icu"',
+        "create view listed as select json_agg(s order by s) as list from w")
+    expected = {
+        **{f"select {call} from w": "different" for call in (
+            "json_agg(s order by s)", "array_agg(w.s order by s desc)", "string_agg(upper(s) || '!', ',' order by s)")},
+        "select array(select s from w order by s)": "different",
+        "select array(select s from w order by 1)": "different",
+        "table listed": "different",
+        "(select s from w order by s)": "different",
+        "select w.*, 1 from w join (select) x on true order by w.s": "different",
+        "select *, s || '' from w order by s || ''": "different",
+        "select s as limit, id as order from w order by w.s": "different",
+        "select s from w union select s from w order by 1": "different",
+        "select * from (select s from w order by s) x": "different",
+        "with x as (select s from w order by s) select * from x": "different",
+        "select id from (select id, s from w order by s) x": "undecided",
+        "select array_agg(id order by s) from w": "undecided",
+        "select kind as s, id from w order by w.s": "undecided",
+    }
+    found = verdicts(replay(record(a, *expected), a, b, status=1))
+    assert found == expected, found.items() ^ expected.items()
+
+
+def names_are_not_taken_for_keywords():
+    a, b = copies(2, "create table p (id int, update int, nextval int); insert into p values (1, 2, 3)")
+    with Recording(a) as recording:
+        run(recording.address, "select id as merge from p", "select p.update, nextval from p", "select 1 as into",
+            'select U&"nextv\\0061l" from p')
+        assert "syntax error" in error_of(run, recording.address, "selec 1")
+    report = replay(recording.file, a, b)
+    assert counts(report["answers"]) == {"equal": 4} and counts(report["left_out"]) == {"unparsed": 1}, report
+    report = replay(recording.file, a, b, "--allow-writes")
+    assert counts(report["answers"]) == {"equal": 4, "same_error": 1} and report["unparsed"] == 1, report
+
+
+def serial_numbers_are_replaced_only_beside_ids():
+    live, a, b = copies(3, "create table t (id serial, n int); create table u (t_id int, n int)")
+    run(b, "select setval('t_id_seq', 50)")
+    file = record(live, "insert into t (n) values (0) returning id", "insert into u (n, t_id) select 1, 1",
+                  "insert into u (t_id, n) values (1, 1)", "update u set n = 1 + n where 1 = t_id",
+                  "update u set n = n + 1 where (n, t_id) in ((2, 1), (7, 7))")
+    replay(file, a, b, "--allow-writes")
+    assert run(a, "table u") == [(1, 3)] * 2 and run(b, "table u") == [(51, 3)] * 2
+
+
+def the_summary_tells_what_a_replay_is_worth():
+    live, a, b = copies(3, "create table t (a int, b int)")
+    file = record(live, "insert into t (a, b) values (1, 2)", "insert into t (b, a) values (3, 4)", "table t")
+    report = replay(file, a, b, "--allow-writes", "--fail-errors")
+    assert shape(report, "insert")["calls"] == 2 and not report["mostly_fails"] and report["ratio"] > 0, report
+    assert (report["to"]["product"], report["to"]["address"]) == ("RustDB", f"127.0.0.1:{ours.port}/{b.split('=')[-1]}")
+    for copy in a, b:
+        run(copy, "drop table t")
+    text = replay_text(file, a, b, "--allow-writes")
+    assert "most requests fail on both" in text and "In all, --to takes" in text and "RustDB as PostgreSQL 15" in text, text
+    assert replay(file, a, b, "--allow-writes", "--fail-errors", status=1)["mostly_fails"]
+
+
+def one_short_call_is_no_evidence_of_a_slower_shape():
+    a, b = copies(2, "create view v as select 1 as n")
+    run(b, "create or replace view v as select sign(count(md5(i::text)))::int as n from generate_series(1, 10000) i")
+    found = shape(replay(record(a, "table v"), a, b), "table v")
+    assert found["slower"] == (found["to_ms"] - found["from_ms"] >= 100 and found["ratio"] > 2), found
+
+
+def strings_that_mention_a_password_are_kept_or_counted():
+    live, a, b = copies(3, "create table article (body text)")
+    prose = "Only owners can create user accounts or reset a password."
+    file = record(live, f"insert into article values ('{prose}')",
+                  "insert into article values ('Create user accounts with a password.')")
+    assert replay(file, a, b, "--allow-writes")["emptied"] == 1
+    assert run(b, "table article") == [(prose,), ("",)]
+    assert "could have been passwords: 1" in replay_text(file, a, b, "--allow-writes")
 
 
 def reordered_rows_are_paired_by_their_uuids():
@@ -250,6 +330,7 @@ def copy_large_objects_and_cancels_pass():
     assert replay(recording.file, a, b)["left_out"]["write"] > 3
     report = replay(recording.file, a, b, "--allow-writes")
     assert report["left_out"]["cancelled"] == 1 and report["answers"]["same_error"] == 1, report["answers"]
+    assert report["answers"]["undecided"] == 0, report["answers"]
     assert run(b, "select count(*), (select lo_get(oid) = 'large' from pg_largeobject_metadata) from t") == [(6, True)]
 
 
@@ -363,6 +444,13 @@ def the_manuals_examples_run():
     manual.run("REPLAY.md", ours, variables)
 
 
+def the_manual_tries_a_migration():
+    with server.Server(replays.PROGRAM) as live:
+        live.connect().query("create table orders (id int, total numeric); insert into orders values (1, 19.99)")
+        ports = {name: str(server.free_port()) for name in ("PROXY", "OLD", "NEW")}
+        manual.run("TRYING_MIGRATIONS.md", live, ports)
+
+
 def statements_still_run_without_their_quoted_passwords():
     a, b = copies(2, "create table form (id int, body jsonb, note text)")
     file = record(a, r"""insert into form values (1, '{"en": "<field password=\"a secret\"/>"}', 'kept-1')""",
@@ -420,6 +508,12 @@ with ours:
         planted_faults_are_found,
         harmless_differences_hide_no_real_ones,
         the_rest_of_a_statement_excuses_no_changed_value,
+        a_wrong_order_is_found_wherever_it_is_asked_for,
+        names_are_not_taken_for_keywords,
+        serial_numbers_are_replaced_only_beside_ids,
+        the_summary_tells_what_a_replay_is_worth,
+        one_short_call_is_no_evidence_of_a_slower_shape,
+        strings_that_mention_a_password_are_kept_or_counted,
         reordered_rows_are_paired_by_their_uuids,
         read_only_sessions_keep_their_settings_and_free_their_statements,
         one_error_brings_no_others,
@@ -434,6 +528,7 @@ with ours:
         a_full_or_stalled_disk_stops_only_the_recording,
         text_stays_text_in_the_page,
         the_manuals_examples_run,
+        the_manual_tries_a_migration,
         statements_still_run_without_their_quoted_passwords,
         logins_pass_and_no_password_is_recorded,  # last, since it gives the administrator a password
     )

@@ -22,6 +22,7 @@ struct WireCapture {
     size_t recorded;
     char last_types[2];               /* of the newest two of them */
     bool ends_transaction, does_more; /* about the request that is arriving */
+    bool has_emptied;                 /* values were left out since the last request was recorded */
     unsigned n_unanswered;            /* requests in `pending` that have their Query or Sync */
     unsigned n_recorded_early;        /* ReadyForQuery messages that belong to no pending request */
 
@@ -58,9 +59,11 @@ static void record_request(WireCapture *c, unsigned flags)
         has_end |= is_type_in(m.type, "QSF");
         bytes = all.len - rest.len;
     }
+    const unsigned stored = c->has_emptied ? flags | TRAFFIC_EMPTIED : flags;
     recorder_add(
         c->proxy->recorder,
-        &(Traffic){TRAFFIC_REQUEST, flags, c->session, {all.p, bytes}, {(const char *)c->keys, 8 * c->n_keys}});
+        &(Traffic){TRAFFIC_REQUEST, stored, c->session, {all.p, bytes}, {(const char *)c->keys, 8 * c->n_keys}});
+    c->has_emptied = false;
     c->is_query_recorded = has_end && flags == TRAFFIC_CONTINUES;
     c->recorded += bytes;
     if (c->recorded >= c->pending.len / 2) {
@@ -91,9 +94,10 @@ static void note_statement(WireCapture *c, uint64_t properties)
 static uint64_t keep_sql(WireCapture *c, Str *io)
 {
     const Str sql = message_string(io);
-    const bool is_secret = put_without_passwords(sql, &c->pending);
+    const Secrets secrets = put_without_passwords(sql, &c->pending);
+    c->has_emptied |= secrets.has_emptied_strings;
     strbuf_putc(&c->pending, '\0');
-    return is_secret ? HAS_SECRET_VALUES : only_ends_transaction(sql) ? ENDS_TRANSACTION : 0;
+    return secrets.are_in_parameters ? HAS_SECRET_VALUES : only_ends_transaction(sql) ? ENDS_TRANSACTION : 0;
 }
 
 static uint64_t keep_name(WireCapture *c, Str *io)
@@ -120,6 +124,8 @@ static void keep_bind(WireCapture *c, Str *io)
     (void)u64map_get(&c->special, keep_name(c, io), &properties);
     note_statement(c, properties);
     if (properties == HAS_SECRET_VALUES) {
+        (void)message_bytes(io, 2 * (size_t)message_u16(io));
+        c->has_emptied |= message_u16(io) > 0;
         *io = STR_LIT("\0\0\0\0\0\0"); /* no formats and no values */
     }
 }

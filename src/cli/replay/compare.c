@@ -95,7 +95,7 @@ static void read_columns(Comparison *c)
 
 static ReplayColumn column_at(const Comparison *c, uint32_t i)
 {
-    return i < c->columns.n ? c->columns.v[i] : (ReplayColumn){.name = STR_LIT("")};
+    return i < c->columns.n ? c->columns.v[i] : (ReplayColumn){.name = STR_LIT(""), .type = c->step->result_type};
 }
 
 static uint32_t begin_values(ClientMessage *row)
@@ -247,6 +247,11 @@ static ReplayVerdict compare_as_sets(Comparison *c, const Result of[SIDES])
 
 /* ---- order and limits ---- */
 
+static ReplaySortKeys sort_keys(const Comparison *c)
+{
+    return replay_sort_keys(&c->r->budget, c->step->sql[SIDE_FROM], &c->columns);
+}
+
 /* Keys that are spelled differently can still be ties: 1.0 and 1.00, or citext. */
 static ReplayVerdict compare_keys(const Comparison *c, const ReplaySortKeys *keys, ClientMessage from, ClientMessage to)
 {
@@ -367,7 +372,7 @@ static ReplayVerdict compare_rows(Comparison *c)
     if (c->of[SIDE_FROM].n != c->of[SIDE_TO].n) {
         return ANSWER_DIFFERENT;
     }
-    const ReplaySortKeys keys = replay_sort_keys(c->step->sql[SIDE_FROM], c->traits, &c->columns);
+    const ReplaySortKeys keys = sort_keys(c);
     if (as_sets != ANSWER_DIFFERENT) {
         return verdict_max(as_sets, judge_order(c, &keys));
     }
@@ -410,9 +415,9 @@ static ReplayVerdict compare_long(const Comparison *c)
 {
     const ReplayReply *from = &c->s->sides[SIDE_FROM].reply, *to = &c->s->sides[SIDE_TO].reply;
     if (from->sum == to->sum) {
-        return from->in_order == to->in_order                                                 ? ANSWER_EQUAL
-               : replay_sort_keys(c->step->sql[SIDE_FROM], c->traits, &c->columns).is_ordered ? ANSWER_UNDECIDED
-                                                                                              : ANSWER_ORDER;
+        return from->in_order == to->in_order ? ANSWER_EQUAL
+               : sort_keys(c).is_ordered      ? ANSWER_UNDECIDED
+                                              : ANSWER_ORDER;
     }
     return c->r->allows_writes || (c->traits & (TRAIT_CLOCK | TRAIT_LIMIT | TRAIT_OFFSET | TRAIT_COLLECTS)) != 0
                ? ANSWER_UNDECIDED

@@ -44,13 +44,17 @@ static Status ask_value(Client *c, const char *sql, Error *err, char *out, size_
 Status replay_open_server(Replay *r, ReplayServer *server, const char *address)
 {
     ConnInfo *info = &server->info;
-    char clock[32];
+    char clock[32], version[256];
     TRY(conninfo_parse_quietly(info, server == r->servers ? "source" : "target", address, &r->err));
     TRY(conninfo_set(info, CONN_FALLBACK_APPLICATION, "rustdb replay", &r->err));
     TRY(conninfo_complete(info, true, &r->err));
     TRY(open_client(r, server, info, NULL, &server->monitor));
     TRY(client_query(server->monitor, "SET search_path = pg_catalog", NULL, &r->err, NULL));
     TRY(ask_value(server->monitor, "SHOW server_version", &r->err, server->version, sizeof server->version));
+    TRY(ask_value(server->monitor, "SELECT pg_catalog.version()", &r->err, version, sizeof version));
+    server->is_rustdb = strstr(version, "(RustDB)") != NULL;
+    const ClientTarget *target = &server->monitor->target;
+    (void)snprintf(server->address, sizeof server->address, "%s:%u/%s", target->host, target->port, target->database);
     TRY(ask_value(server->monitor, "SELECT extract(epoch FROM pg_catalog.clock_timestamp())::int8", &r->err, clock,
                   sizeof clock));
     server->clock_ahead_us = ((int64_t)(uint32_t)strtoul(clock, NULL, 10) - os_wall_us() / SECOND_US) * SECOND_US;

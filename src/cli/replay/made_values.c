@@ -16,7 +16,6 @@ enum {
     TOKEN_BYTES_MIN = 8,
     TOKEN_BYTES_MAX = 128,
     FIRST_USER_OID = 16384,
-    ID_PLACES = 64,
     ID_PARAMS_MAX = 1024
 };
 /* A value is found by its scope and recorded key, and by the keys of both sides. Other scopes are transactions. */
@@ -236,30 +235,10 @@ static void put_value(const Replacer *p, Str value, bool is_id)
     strbuf_append(p->out, value.p + copied, value.len - copied);
 }
 
-/* Follows whether the token is compared with, or inserted into, a column whose name ends in "id". */
-typedef struct IdWalk {
-    SqlWalk w;
-    bool is_id, in_values;
-    uint64_t id_places; /* in the column list of an INSERT */
-    unsigned place;
-} IdWalk;
-
-static bool id_walk_next(IdWalk *i)
+/* Returns an iterator over the tokens of `sql`, or over none if no value can need replacing. */
+static SqlWalk walk_if(bool is_needed, Str sql)
 {
-    const bool has_token = sql_walk_next(&i->w);
-    const Str name = sql_walk_name(&i->w);
-    i->place = i->w.depth == 0 ? 0 : i->place + (i->w.depth == 1 && sql_walk_is(&i->w, ","));
-    const uint64_t place = i->place < ID_PLACES ? UINT64_C(1) << i->place : 0;
-    if (i->w.depth == 0 && name.len > 0) {
-        i->in_values = sql_walk_is(&i->w, "values");
-    }
-    if (i->in_values) {
-        i->is_id = (i->id_places & place) != 0;
-    } else if (name.len > 0 && !sql_walk_is(&i->w, "in any array not") && !is_word_in(i->w.last, "::")) {
-        i->is_id = name.len >= 2 && is_word_in(str_after(name, name.len - 2), "id");
-        i->id_places |= i->is_id && i->w.depth == 1 ? place : 0;
-    }
-    return has_token;
+    return sql_walk(is_needed ? sql : (Str){sql.p, 0});
 }
 
 void made_values_put_sql(Replay *r, ReplaySession *s, unsigned side, Str sql, StrBuf *out)
@@ -267,11 +246,12 @@ void made_values_put_sql(Replay *r, ReplaySession *s, unsigned side, Str sql, St
     ASSERT(side < SIDES);
     const Replacer p = {&r->made, s, side, out};
     const char *copied = sql.p;
-    for (IdWalk i = {.w = sql_walk(sql)}; (r->made.has_integers || r->made.has_others) && id_walk_next(&i);) {
-        if (i.w.kind == SCAN_STRING || i.w.kind == SCAN_INTEGER) {
-            const Str value = i.w.kind == SCAN_STRING ? (Str){i.w.text.p + 1, i.w.text.len - 2} : i.w.text;
+    const bool *is_id_at = r->made.has_integers ? replay_find_ids(&s->arena, sql) : NULL;
+    for (SqlWalk w = walk_if(r->made.has_integers || r->made.has_others, sql); sql_walk_next(&w);) {
+        if (w.kind == SCAN_STRING || w.kind == SCAN_INTEGER) {
+            const Str value = w.kind == SCAN_STRING ? (Str){w.text.p + 1, w.text.len - 2} : w.text;
             strbuf_append(out, copied, (size_t)(value.p - copied));
-            put_value(&p, value, i.is_id);
+            put_value(&p, value, is_id_at != NULL && is_id_at[w.text.p - sql.p]);
             copied = value.p + value.len;
         }
     }
@@ -284,9 +264,10 @@ void made_values_put_bound(Replay *r, ReplaySession *s, unsigned side, Str sql, 
     const Replacer p = {&r->made, s, side, out};
     bool is_id[ID_PARAMS_MAX] = {false};
     uint64_t number;
-    for (IdWalk i = {.w = sql_walk(sql)}; r->made.has_integers && id_walk_next(&i);) {
-        if (i.w.kind == SCAN_PARAM && value_as_integer(str_after(i.w.text, 1), &number) && number < ID_PARAMS_MAX) {
-            is_id[number] |= i.is_id;
+    const bool *is_id_at = r->made.has_integers ? replay_find_ids(&s->arena, sql) : NULL;
+    for (SqlWalk w = walk_if(is_id_at != NULL, sql); sql_walk_next(&w);) {
+        if (w.kind == SCAN_PARAM && value_as_integer(str_after(w.text, 1), &number) && number < ID_PARAMS_MAX) {
+            is_id[number] |= is_id_at != NULL && is_id_at[w.text.p - sql.p];
         }
     }
     Str rest = bound;

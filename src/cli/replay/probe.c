@@ -125,7 +125,8 @@ static void put_without_limit(Str sql, StrBuf *out)
     int clause_depth = -1;
     for (SqlWalk w = sql_walk(sql); sql_walk_next(&w);) {
         const bool fetches = sql_walk_is_fetch_first(&w);
-        const bool begins = fetches || (sql_walk_is(&w, "limit offset") && !is_word_in(sql_walk_peek(&w), "all"));
+        const bool is_keyword = sql_walk_is(&w, "limit offset") && !is_word_in(w.last, ". as");
+        const bool begins = fetches || (is_keyword && !is_word_in(sql_walk_peek(&w), "all"));
         clause_depth = begins ? w.depth : w.depth < clause_depth ? -1 : clause_depth;
         if (!begins && !(w.depth == clause_depth && sql_walk_is(&w, "row rows only"))) {
             continue;

@@ -21,6 +21,7 @@ enum {
     TRAFFIC_CANCELLED = 1 << 1, /* the request was cancelled by the client, a timeout or a deadlock */
     TRAFFIC_ALL_KEYS = 1 << 2,  /* `keys` covers the whole reply */
     TRAFFIC_FROM_LOG = 1 << 3,  /* its session has no TRAFFIC_OPEN, and each Bind comes with a Parse */
+    TRAFFIC_EMPTIED = 1 << 4,   /* strings or parameters were left out, because any of them could be a password */
 };
 
 /* One entry of a recording, in memory. */
@@ -78,10 +79,13 @@ uint64_t recorder_finish(Recorder *r);
 
 /* ---- secrets.c ---- */
 
-/*
- * Appends `sql` to `out` with its passwords removed. Returns true if the statement's parameter values may be passwords.
- */
-bool put_without_passwords(Str sql, StrBuf *out);
+typedef struct Secrets {
+    bool are_in_parameters;   /* the values of the statement's parameters may be passwords, and must be left out */
+    bool has_emptied_strings; /* all its strings have become '' */
+} Secrets;
+
+/* Appends `sql` to `out` with its passwords removed. */
+Secrets put_without_passwords(Str sql, StrBuf *out);
 
 /* ---- reader.c ---- */
 

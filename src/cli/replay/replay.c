@@ -27,7 +27,7 @@ enum {
 
 static struct {
     const char *file, *from, *to, *allow_writes, *json, *html, *no_values, *clients, *database, *timeout, *rate,
-        *fail_slower;
+        *fail_slower, *fail_errors;
 } given;
 static const Option options[] = {
     {NULL, 0, "FILE", "from rustdb record, or PostgreSQL's csvlog or jsonlog", &given.file, NULL, true},
@@ -44,6 +44,7 @@ static const Option options[] = {
     {"timeout", 0, "SECONDS", "cancels a request after this time (30)", &given.timeout, NULL, false},
     {"rate", 0, "N", "requests a second, 0 for no limit (200; with\n--allow-writes 0)", &given.rate, NULL, false},
     {"fail-slower", 0, "FACTOR", "exits with 1 if a shape is slower by this factor", &given.fail_slower, NULL, false},
+    {"fail-errors", 0, NULL, "exits with 1 if most requests fail on both servers", &given.fail_errors, NULL, false},
 };
 const Command replay_command = {
     .name = "replay",
@@ -197,7 +198,7 @@ static int exit_status(const Replay *r)
             return EXIT_DIFFERS;
         }
     }
-    return EXIT_WELL;
+    return given.fail_errors != NULL && replay_mostly_fails(r) ? EXIT_DIFFERS : EXIT_WELL;
 }
 
 static void release(Replay *r, Files *f)

@@ -50,6 +50,7 @@ typedef enum Omission {
     OMIT_TRANSACTION,
     OMIT_CANCELLED,
     OMIT_NO_VALUES,
+    OMIT_UNPARSED,
     OMISSIONS
 } Omission;
 
@@ -65,6 +66,7 @@ typedef struct ReplayShape {
     StrBuf text;
     StrBuf description; /* the last RowDescription; some clients ask for it only once */
     uint64_t calls, verdicts[ANSWER_VERDICTS], errors[SIDES];
+    uint64_t slower_calls; /* those whose wall time was longer on the target */
     int64_t wall_us[SIDES], cpu_us[SIDES];
     ReplayVerdict worst_verdict;
     ShapeExample difference; /* the first call with that verdict */
@@ -74,10 +76,11 @@ typedef struct ReplayShape {
 
 /* One executed statement of the current request. */
 typedef struct ReplayStep {
-    unsigned traits;   /* Trait bits */
-    Str sql[SIDES];    /* as sent */
-    Str types;         /* the parameter types, as at the end of its Parse message */
-    Str values[SIDES]; /* its Bind message after the two names; this and `types` are empty for a Query */
+    unsigned traits;      /* Trait bits */
+    uint32_t result_type; /* of a fast-path function call, if it is known; otherwise 0 */
+    Str sql[SIDES];       /* as sent */
+    Str types;            /* the parameter types, as at the end of its Parse message */
+    Str values[SIDES];    /* its Bind message after the two names; this and `types` are empty for a Query */
 } ReplayStep;
 
 typedef struct ReplayReply {
@@ -138,6 +141,8 @@ typedef struct ReplayServer {
     ConnInfo info;
     Client *monitor;
     char version[64];
+    bool is_rustdb;
+    char address[256]; /* host, port and database */
     int64_t round_trip_us, clock_ahead_us;
     int64_t elapsed_us, wall_us, cpu_us;
     uint64_t errors;
@@ -183,6 +188,8 @@ typedef struct Replay {
     U64Map shape_by_id;
     VEC(ReplayShape *) shapes;
     uint64_t n_sessions, n_requests, verdicts[ANSWER_VERDICTS], omissions[OMISSIONS];
+    uint64_t n_unparsed; /* statements that were sent although they do not parse */
+    uint64_t n_emptied;  /* requests with TRAFFIC_EMPTIED */
     bool is_cut, shapes_have_cpu;
 } Replay;
 
@@ -341,6 +348,14 @@ void made_values_put_sql(Replay *r, ReplaySession *s, unsigned side, Str sql, St
  */
 void made_values_put_bound(Replay *r, ReplaySession *s, unsigned side, Str sql, Str bound, StrBuf *out);
 
+/* ---- id_values.c ---- */
+
+/*
+ * Finds the literals and parameters that are compared with, or written to, a column whose name ends in "id". Returns a
+ * flag for each byte of `sql`, which is set where such a value begins. Returns NULL without memory.
+ */
+const bool *replay_find_ids(Arena *arena, Str sql);
+
 /* ---- compare.c, compare_value.c, sort_keys.c ---- */
 
 enum { REPLAY_COLUMNS_MAX = 1664, REPLAY_SORT_KEYS_MAX = 16, PROBE_ROWS = 10000 };
@@ -363,8 +378,8 @@ typedef struct ReplaySortKeys {
     uint32_t n, columns[REPLAY_SORT_KEYS_MAX];
 } ReplaySortKeys;
 
-/* Returns whether the statement has a top-level ORDER BY, and by which result columns it sorts. */
-ReplaySortKeys replay_sort_keys(Str sql, unsigned traits, const ReplayColumns *columns);
+/* Returns whether an ORDER BY decides the order of the statement's result, and by which result columns it sorts. */
+ReplaySortKeys replay_sort_keys(Budget *budget, Str sql, const ReplayColumns *columns);
 
 /*
  * Compares the two servers' replies to the current request, and returns the worst verdict of its statements. It also
@@ -410,15 +425,15 @@ ReplayShape *replay_find_shape(Replay *r, const ReplaySession *s);
 /* Frees all shapes of the replay. */
 void replay_free_shapes(Replay *r);
 
-/* Sorts r->shapes for the report, with the worst finding first. */
+/* Sorts r->shapes for the report, with the worst finding first. It drops the statements that were only prepared. */
 void replay_sort_shapes(Replay *r);
 
 /* Returns the shape's total time on one server: CPU time if that was measured per shape, and otherwise wall time. */
 int64_t replay_shape_us(const Replay *r, const ReplayShape *shape, unsigned side);
 
 /*
- * Returns whether the shape is slower on the target by more than r->slower_factor, and by a minimum total time. A shape
- * that always failed on the source is not.
+ * Returns whether the shape is slower on the target by more than r->slower_factor, and by more time or in more calls
+ * than noise explains. A shape that always failed on the source is not.
  */
 bool replay_is_slower(const Replay *r, const ReplayShape *shape);
 
@@ -444,6 +459,9 @@ typedef struct ReportLabel {
     const char *key, *text;
 } ReportLabel;
 extern const ReportLabel REPLAY_VERDICTS[ANSWER_VERDICTS];
+
+/* Returns whether more than half of the requests have failed on each server. */
+bool replay_mostly_fails(const Replay *r);
 
 /* Appends the totals of the replay as text: requests, verdicts, omissions and the figures of both servers. */
 void replay_put_summary(const Replay *r, StrBuf *out);

@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "cli/replay/replay.h"
 #include "types/json/json.h"
 
@@ -29,6 +30,7 @@ static const ReportLabel OMITTED[OMISSIONS] = {
     [OMIT_TRANSACTION] = {"transaction", "left out: controls a transaction"},
     [OMIT_CANCELLED] = {"cancelled", "left out: was cancelled"},
     [OMIT_NO_VALUES] = {"no_values", "left out: the file lacks its values"},
+    [OMIT_UNPARSED] = {"unparsed", "left out: does not parse (see --allow-writes)"},
 };
 
 static double ms(int64_t us)
@@ -57,6 +59,24 @@ const char *replay_shape_finding(const Replay *r, const ReplayShape *shape)
     return shape->worst_verdict >= ANSWER_SAME_ERROR ? REPLAY_VERDICTS[shape->worst_verdict].text : NULL;
 }
 
+bool replay_mostly_fails(const Replay *r)
+{
+    return 2 * MIN(r->servers[SIDE_FROM].errors, r->servers[SIDE_TO].errors) > r->n_requests;
+}
+
+static bool has_cpu_times(const Replay *r)
+{
+    return r->servers[SIDE_FROM].processes.pid != 0 && r->servers[SIDE_TO].processes.pid != 0;
+}
+
+/* Returns the target's total time divided by the source's: CPU time if both are known, and otherwise wall time. */
+static double total_ratio(const Replay *r)
+{
+    const ReplayServer *from = &r->servers[SIDE_FROM], *to = &r->servers[SIDE_TO];
+    return has_cpu_times(r) ? (double)(to->cpu_us + 1) / (double)(from->cpu_us + 1)
+                            : (double)(to->wall_us + 1) / (double)(from->wall_us + 1);
+}
+
 /* ---- text ---- */
 
 static void put_counts(const ReportLabel *labels, const uint64_t *counts, unsigned n, StrBuf *out)
@@ -70,8 +90,10 @@ static void put_counts(const ReportLabel *labels, const uint64_t *counts, unsign
 
 static void put_server(const Replay *r, const ReplayServer *server, StrBuf *out)
 {
-    strbuf_printf(out, "%-7s", server->option);
+    strbuf_printf(out, "%-7s%sPostgreSQL ", server->option, server->is_rustdb ? "RustDB as " : "");
     import_put_visible(str_from(server->version), out);
+    strbuf_puts(out, " at ");
+    import_put_visible(str_from(server->address), out);
     strbuf_printf(out, ": wall time %.1f ms", ms(server->wall_us));
     if (server->processes.pid != 0) {
         strbuf_printf(out, ", CPU time %.1f ms", ms(server->cpu_us));
@@ -81,6 +103,23 @@ static void put_server(const Replay *r, const ReplayServer *server, StrBuf *out)
                       (double)r->n_requests * SECOND_US / (double)(server->elapsed_us + 1));
     }
     strbuf_printf(out, ", errors %" PRIu64 "\n", server->errors);
+}
+
+static void put_warnings(const Replay *r, StrBuf *out)
+{
+    if (replay_mostly_fails(r)) {
+        strbuf_puts(out, "Warning: most requests fail on both servers, so this replay shows little. Check that the "
+                         "databases and the role fit the recording.\n");
+    }
+    if (r->n_emptied > 0) {
+        strbuf_printf(out, "Requests that lack their values, which could have been passwords: %" PRIu64 "\n",
+                      r->n_emptied);
+    }
+    if (r->n_unparsed > 0) {
+        strbuf_printf(out, "Statements that were sent although they do not parse: %" PRIu64 "\n", r->n_unparsed);
+    }
+    strbuf_puts(out, r->is_cut ? "The file was cut off, and has been replayed up to the cut.\n" : "");
+    strbuf_puts(out, r->err.status != ST_OK ? "The replay has stopped early.\n" : "");
 }
 
 void replay_put_summary(const Replay *r, StrBuf *out)
@@ -95,8 +134,9 @@ void replay_put_summary(const Replay *r, StrBuf *out)
     put_counts(OMITTED, r->omissions, OMISSIONS, out);
     put_server(r, &r->servers[SIDE_FROM], out);
     put_server(r, &r->servers[SIDE_TO], out);
-    strbuf_puts(out, r->is_cut ? "The file was cut off, and has been replayed up to the cut.\n" : "");
-    strbuf_puts(out, r->err.status != ST_OK ? "The replay has stopped early.\n" : "");
+    strbuf_printf(out, "In all, --to takes %.2f times the %s time of --from.\n", total_ratio(r),
+                  has_cpu_times(r) ? "CPU" : "wall");
+    put_warnings(r, out);
 }
 
 static void put_field(const char *label, const StrBuf *text, StrBuf *out)
@@ -224,6 +264,8 @@ static void json_server(const char *key, const ReplayServer *server, StrBuf *out
 {
     strbuf_printf(out, ",\"%s\":", key);
     json_text("{\"version\":", str_from(server->version), out);
+    json_text(",\"product\":", str_from(server->is_rustdb ? "RustDB" : "PostgreSQL"), out);
+    json_text(",\"address\":", str_from(server->address), out);
     if (server->processes.pid != 0) {
         strbuf_printf(out, ",\"cpu_ms\":%.3f", ms(server->cpu_us));
     } else {
@@ -238,6 +280,8 @@ void replay_report_json(const Replay *r, StrBuf *out)
     strbuf_printf(out, "{\"version\":1,\"clients\":%u,\"measure\":\"%s\",\"cut_off\":%s", r->n_clients,
                   r->shapes_have_cpu ? "cpu" : "wall", r->is_cut ? "true" : "false");
     strbuf_printf(out, ",\"sessions\":%" PRIu64 ",\"requests\":%" PRIu64, r->n_sessions, r->n_requests);
+    strbuf_printf(out, ",\"ratio\":%.3f,\"mostly_fails\":%s,\"emptied\":%" PRIu64 ",\"unparsed\":%" PRIu64,
+                  total_ratio(r), replay_mostly_fails(r) ? "true" : "false", r->n_emptied, r->n_unparsed);
     json_text(",\"error\":", str_from(r->err.status != ST_OK ? r->err.message : ""), out);
     json_server("from", &r->servers[SIDE_FROM], out);
     json_server("to", &r->servers[SIDE_TO], out);

@@ -8,8 +8,10 @@
 #include <stdlib.h>
 
 #include "cli/replay/replay.h"
+#include "types/kernels.h"
 
 enum { LOCAL_SETTINGS_BYTES_MAX = 64 * 1024, LOGGED_STATEMENTS_MAX = 2000 };
+enum { FUNCTION_LO_CREATE = 715, FUNCTION_LO_CREAT = 957 };
 
 /* A prepared statement or a portal. */
 typedef struct Prepared {
@@ -102,6 +104,12 @@ static ReplayStep step_of(Builder *b, Str sql)
     return step;
 }
 
+/* Returns a step for a message that has no SQL. The report shows it as `label`. */
+static ReplayStep step_without_sql(Str label, unsigned traits)
+{
+    return (ReplayStep){.traits = traits, .sql = {label, label}};
+}
+
 static void set_values(Builder *b, ReplayStep *step, Str bound)
 {
     for (unsigned side = 0; side < SIDES; side++) {
@@ -116,6 +124,7 @@ static void add_step(Builder *b, ReplayStep step)
     ASSERT(b->r->allows_writes || (step.traits & TRAIT_SET) != 0 ||
            (step.traits & (TRAIT_QUERY | TRAIT_WRITES | TRAIT_VOLATILE)) == TRAIT_QUERY); /* R1 */
     b->failed |= !VEC_PUSH(&s->steps, step);
+    b->r->n_unparsed += (step.traits & TRAIT_UNPARSED) != 0 && b->r->first_side == SIDE_FROM;
     s->traits |= step.traits;
 }
 
@@ -144,20 +153,24 @@ static void close_all_statements(ReplaySession *s)
 static void follow_deallocation(Builder *b, const ReplayStep *step)
 {
     ReplaySession *s = b->s;
-    for (SqlWalk w = sql_walk(step->sql[SIDE_FROM]); (step->traits & TRAIT_DEALLOCATES) != 0 && sql_walk_next(&w);) {
-        const Str name = sql_walk_name(&w);
-        const Prepared *statement = name.len > 0 ? pointer_at(&s->statements, key_of_bytes(name)) : NULL;
-        if (sql_walk_is(&w, "all") && b->defers) {
-            close_all_statements(s);
-        } else if (sql_walk_is(&w, "all")) {
-            replay_forget_prepared(&s->statements);
-        } else if (statement != NULL) {
-            if (!b->r->allows_writes) {
-                send_close(s, statement);
-            }
-            forget(&s->statements, name);
-        }
+    if ((step->traits & TRAIT_DEALLOCATES) == 0) {
+        return;
     }
+    SqlTree tree;
+    const AstNode *node = sql_tree_parse(&tree, &b->r->budget, step->sql[SIDE_FROM]);
+    const Str name = node != NULL && node->tag == AST_DEALLOCATE_STMT ? ((AstDeallocateStmt *)node)->name : (Str){0};
+    const Prepared *statement = name.p != NULL ? pointer_at(&s->statements, key_of_bytes(name)) : NULL;
+    if (name.p == NULL && b->defers) {
+        close_all_statements(s);
+    } else if (name.p == NULL) {
+        replay_forget_prepared(&s->statements);
+    } else if (statement != NULL) {
+        if (!b->r->allows_writes) {
+            send_close(s, statement);
+        }
+        forget(&s->statements, name);
+    }
+    sql_tree_done(&tree);
 }
 
 /* ---- what is left out ---- */
@@ -166,15 +179,6 @@ static bool omit(Builder *b, Omission why)
 {
     b->r->omissions[why] += b->r->first_side == SIDE_FROM;
     return true;
-}
-
-static bool copies_from_client(Str sql)
-{
-    SqlWalk w = sql_walk(sql);
-    const bool copies = is_word_in(sql_walk_peek(&w), "copy");
-    while (copies && sql_walk_next(&w) && !sql_walk_is(&w, "stdin")) {
-    }
-    return sql_walk_is(&w, "stdin");
 }
 
 static void drop_ended_settings(ReplaySession *s)
@@ -189,10 +193,9 @@ static void drop_ended_settings(ReplaySession *s)
 
 static void follow_transaction(ReplaySession *s, Str sql, unsigned traits)
 {
-    const SqlWalk w = sql_walk(sql);
     if ((traits & TRAIT_SET_LOCAL) != 0 && s->local_settings.len + sql.len < LOCAL_SETTINGS_BYTES_MAX) {
         strbuf_printf(&s->local_settings, "%.*s\n;", (int)sql.len, sql.p);
-    } else if (is_word_in(sql_walk_peek(&w), "begin start commit end rollback abort")) {
+    } else if ((traits & TRAIT_BOUNDARY) != 0) {
         s->ended_settings_bytes = s->local_settings.len;
         if ((s->traits & TRAIT_QUERY) == 0) { /* Otherwise a query of this request still needs them. */
             drop_ended_settings(s);
@@ -215,12 +218,15 @@ static bool is_one_statement(Str sql)
 static bool is_omitted(Builder *b, const ReplayStep *step)
 {
     const Str sql = step->sql[SIDE_FROM];
-    const SqlWalk w = sql_walk(sql);
-    if ((b->s->flags & TRAFFIC_CANCELLED) != 0 && !is_word_in(sql_walk_peek(&w), "begin start savepoint")) {
+    if ((b->s->flags & TRAFFIC_CANCELLED) != 0 && (step->traits & TRAIT_BEGINS) == 0) {
         return omit(b, OMIT_CANCELLED);
     }
     if (b->r->allows_writes) {
-        return (b->s->flags & TRAFFIC_FROM_LOG) != 0 && copies_from_client(sql) && omit(b, OMIT_NO_VALUES);
+        return (b->s->flags & TRAFFIC_FROM_LOG) != 0 && (step->traits & TRAIT_COPIES_IN) != 0 &&
+               omit(b, OMIT_NO_VALUES);
+    }
+    if ((step->traits & TRAIT_UNPARSED) != 0) {
+        return omit(b, OMIT_UNPARSED);
     }
     if (!is_one_statement(sql)) {
         return omit(b, OMIT_WRITE);
@@ -241,11 +247,8 @@ static bool is_omitted(Builder *b, const ReplayStep *step)
 static bool lacks_values(const ReplayStep *step, Str bound)
 {
     (void)message_bytes(&bound, 2 * (size_t)message_u16(&bound));
-    SqlWalk w =
-        sql_walk(message_u16(&bound) == 0 && (step->traits & TRAIT_HAS_PLAN) != 0 ? step->sql[SIDE_FROM] : STR_LIT(""));
-    while (sql_walk_next(&w) && w.kind != SCAN_PARAM) {
-    }
-    return w.kind == SCAN_PARAM;
+    const unsigned needs_values = TRAIT_HAS_PLAN | TRAIT_PARAMETERS;
+    return message_u16(&bound) == 0 && (step->traits & needs_values) == needs_values;
 }
 
 /* ---- messages ---- */
@@ -361,7 +364,8 @@ static void take_bind(Builder *b, Str body)
     Str bound = body;
     const Str portal_name = message_string(&bound), name = message_string(&bound);
     Prepared *statement = pointer_at(&b->s->statements, key_of_bytes(name));
-    ReplayStep step = statement != NULL ? statement->step : step_of(b, STR_LIT("EXECUTE")); /* of SQL's PREPARE */
+    ReplayStep step = statement != NULL ? statement->step /* Otherwise SQL's PREPARE has made it. */
+                                        : step_without_sql(STR_LIT("EXECUTE"), TRAIT_HAS_PLAN | TRAIT_WRITES);
     set_values(b, &step, bound);
     Prepared *portal = remember(b, &b->s->portals, portal_name, step);
     if (portal == NULL) {
@@ -382,7 +386,8 @@ static void take_execute(Builder *b, Str body)
     Str rest = body;
     const Str name = message_string(&rest);
     Prepared *portal = pointer_at(&b->s->portals, key_of_bytes(name));
-    ReplayStep step = portal != NULL ? copy_step(b, &b->s->arena, portal->step) : step_of(b, STR_LIT("FETCH"));
+    ReplayStep step = portal != NULL ? copy_step(b, &b->s->arena, portal->step)
+                                     : step_without_sql(STR_LIT("FETCH"), TRAIT_PICKS_ROWS);
     if (portal != NULL ? portal->is_omitted : is_omitted(b, &step)) {
         if ((b->s->flags & TRAFFIC_CANCELLED) != 0) { /* The transaction fails, as it did. */
             send_both(b, 'E', STR_LIT("rustdb_replay_cancelled\0\0\0\0\0"), NULL);
@@ -423,8 +428,11 @@ static void take_close(Builder *b, Str body)
 static void take_call(Builder *b, Str body)
 {
     const Str function = message_bytes(&body, 4);
-    ReplayStep step = step_of(b, STR_LIT("fastpath function call"));
-    step.traits = TRAIT_VOLATILE;
+    const uint32_t oid = function.len == 4 ? load_be32(function.p) : 0;
+    ReplayStep step = step_without_sql(STR_LIT("fastpath function call"), TRAIT_VOLATILE);
+    if (oid == FUNCTION_LO_CREAT || oid == FUNCTION_LO_CREATE) {
+        step.result_type = OID_OID;
+    }
     set_values(b, &step, body);
     if (is_omitted(b, &step)) {
         send_both(b, 'S', STR_LIT(""), NULL);
@@ -475,6 +483,7 @@ Status replay_build_request(Replay *r, ReplaySession *s, const Traffic *t)
     strbuf_reset(&r->scratch);
     drop_ended_settings(s);
     s->flags = t->flags;
+    r->n_emptied += (t->flags & TRAFFIC_EMPTIED) != 0 && r->first_side == SIDE_FROM;
     s->keys = copy(&b, &s->arena, t->keys);
     for (Str rest = t->data; !b.failed && messages_next(&rest, &m);) {
         take_message(&b, m);

@@ -28,13 +28,30 @@ static bool is_string(ScanToken t)
            t.kind == SCAN_ERROR;
 }
 
+/* Returns whether a word follows `before` in the middle of a sentence, where no command can begin. */
+static bool continues_prose(Str before)
+{
+    size_t end = before.len;
+    while (end > 0 && before.p[end - 1] == ' ') {
+        end--;
+    }
+    size_t begin = end;
+    while (begin > 0 && (before.p[begin - 1] | 0x20) >= 'a' && (before.p[begin - 1] | 0x20) <= 'z') {
+        begin--;
+    }
+    const bool is_escape = begin > 0 && before.p[begin - 1] == '\\'; /* such as \n before an indented line */
+    return end < before.len && begin < end && !is_escape &&
+           !is_word_in((Str){before.p + begin, end - begin}, "begin then else loop as do atomic");
+}
+
 static bool mentions_role_command(Str text)
 {
     static const char *const verbs[] = {"alter", "create"};
     for (unsigned i = 0; i < ARRAY_LEN(verbs); i++) {
         for (Str rest = text; (rest = behind(rest, verbs[i])).p != NULL;) {
             Str next = str_trim(rest);
-            if (next.p != rest.p && is_word_in(message_bytes(&next, 4), "role user grou")) {
+            const Str before = {text.p, (size_t)(rest.p - text.p) - strlen(verbs[i])};
+            if (next.p != rest.p && is_word_in(message_bytes(&next, 4), "role user grou") && !continues_prose(before)) {
                 return true;
             }
         }
@@ -133,18 +150,19 @@ static void put_scrubbed(Str sql, bool empties_strings, unsigned depth, StrBuf *
     }
 }
 
-bool put_without_passwords(Str sql, StrBuf *out)
+Secrets put_without_passwords(Str sql, StrBuf *out)
 {
     const size_t begin = out->len;
     const bool has_word = behind(sql, "password").p != NULL;
     const bool sets_password = has_word && mentions_role_command(sql);
+    const bool empties_strings = sets_password && has_password_in_string(sql) && builds_role_command(sql, 0);
     if (has_word) {
-        put_scrubbed(sql, sets_password && has_password_in_string(sql) && builds_role_command(sql, 0), 0, out);
+        put_scrubbed(sql, empties_strings, 0, out);
     } else {
         strbuf_append(out, sql.p, sql.len);
     }
     if (out->len > begin) {
         out->len = begin + hide_connection_secrets(out->p + begin, out->len - begin, TEXT_IS_SQL_TO_RUN);
     }
-    return sets_password || behind(sql, "dblink").p != NULL;
+    return (Secrets){sets_password || behind(sql, "dblink").p != NULL, empties_strings};
 }

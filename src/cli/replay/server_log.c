@@ -62,13 +62,13 @@ static void put_values(Str detail, StrBuf *out)
 }
 
 /* Converts a logged "execute" line into Parse, Bind, Describe, Execute and Sync messages. */
-static void put_execute(Str message, Str detail, StrBuf *out)
+static Secrets put_execute(Str message, Str detail, StrBuf *out)
 {
     Str names = take_until(&message, ": "), name = take_until(&names, "/");
     (void)skip_prefix(&name, "<unnamed>");
     size_t begin = messages_begin(out, 'P');
     messages_put_string(out, name);
-    const bool is_secret = put_without_passwords(message, out);
+    const Secrets secrets = put_without_passwords(message, out);
     strbuf_append(out, "\0\0\0", 3);
     messages_end(out, begin);
 
@@ -76,29 +76,32 @@ static void put_execute(Str message, Str detail, StrBuf *out)
     strbuf_putc(out, '\0');
     messages_put_string(out, name);
     messages_put_u16(out, 0);
-    put_values(is_secret ? STR_LIT("") : detail, out);
+    put_values(secrets.are_in_parameters ? STR_LIT("") : detail, out);
     messages_put_u16(out, 0);
     messages_end(out, begin);
 
     messages_put(out, 'D', STR_LIT("P\0"));
     messages_put(out, 'E', STR_LIT("\0\0\0\0\0"));
     messages_put(out, 'S', STR_LIT(""));
+    return secrets;
 }
 
-/* Appends nothing if the line is no statement. */
-static void put_request(Str message, Str detail, StrBuf *out)
+/* Appends nothing if the line is no statement. Returns the flags of the request. */
+static unsigned put_request(Str message, Str detail, StrBuf *out)
 {
+    Secrets secrets = {0};
     if (skip_prefix(&message, "duration: ")) {
         (void)take_until(&message, " ms  ");
     }
     if (skip_prefix(&message, "statement: ")) {
         const size_t begin = messages_begin(out, 'Q');
-        (void)put_without_passwords(message, out);
+        secrets = put_without_passwords(message, out);
         strbuf_putc(out, '\0');
         messages_end(out, begin);
     } else if (skip_prefix(&message, "execute ") && !skip_prefix(&message, "fetch from ")) {
-        put_execute(message, detail, out);
+        secrets = put_execute(message, detail, out);
     }
+    return secrets.has_emptied_strings ? TRAFFIC_FROM_LOG | TRAFFIC_EMPTIED : TRAFFIC_FROM_LOG;
 }
 
 /* A line of RAISE LOG can look like a statement, but has its function as the context. */
@@ -119,12 +122,12 @@ Status traffic_next_in_log(TrafficReader *r, Traffic *out_traffic)
         if (!is_wanted(r, f)) {
             continue;
         }
-        put_request(f[MESSAGE], f[DETAIL], &r->buffer);
+        const unsigned flags = put_request(f[MESSAGE], f[DETAIL], &r->buffer);
         if (r->buffer.failed) {
             return ctx_nomem(r->cx, f[MESSAGE].len);
         }
         if (r->buffer.len > 0 || skip_prefix(&f[MESSAGE], "disconnection: ")) {
-            *out_traffic = (Traffic){r->buffer.len > 0 ? TRAFFIC_REQUEST : TRAFFIC_CLOSE, TRAFFIC_FROM_LOG,
+            *out_traffic = (Traffic){r->buffer.len > 0 ? TRAFFIC_REQUEST : TRAFFIC_CLOSE, flags,
                                      key_of_bytes(f[SESSION]), strbuf_str(&r->buffer), STR_LIT("")};
             return ST_OK;
         }

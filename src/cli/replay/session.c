@@ -177,6 +177,7 @@ static void count_times(Replay *r, ReplaySession *s)
     }
     if (r->n_clients == 0 && s->steps.n > 0 && !s->sides[SIDE_FROM].reply.has_error &&
         !s->sides[SIDE_TO].reply.has_error) {
+        s->shape->slower_calls += us[SIDE_TO] > us[SIDE_FROM];
         note_if_slowest(r, s, us);
     }
 }

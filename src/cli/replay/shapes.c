@@ -2,7 +2,7 @@
  * cli/replay/shapes.c: groups requests by the fingerprints of their statements, and keeps examples of bounded size.
  *
  * Beyond what a fingerprint ignores, the length of a list of values does not count, nor does the name of a savepoint or
- * cursor, nor how often a pipeline repeats a statement.
+ * cursor, nor the order of an INSERT's columns, nor how often a pipeline repeats a statement.
  */
 #include <stdlib.h>
 
@@ -10,7 +10,9 @@
 #include "parse/normalize.h"
 #include "types/kernels.h"
 
-enum { SHAPES_MAX = 10000, STATEMENTS_MAX = 16, TEXT_BYTES_MAX = 8000, SHOWN_BYTES_MAX = 200, SLOWER_US_MIN = 2000 };
+enum { SHAPES_MAX = 10000, STATEMENTS_MAX = 16, TEXT_BYTES_MAX = 8000, SHOWN_BYTES_MAX = 200 };
+/* The evidence that a slower shape needs: see has_evidence. */
+enum { LOST_US_SUFFICIENT = 100 * 1000, LOST_US_MIN = 2000, SLOWER_CALLS_MIN = 5, CONCURRENT_CALLS_MIN = 20 };
 
 void replay_put_clipped(Str text, StrBuf *out)
 {
@@ -138,6 +140,30 @@ static void put_folded(Str normalized, StrBuf *out)
     }
 }
 
+/*
+ * Returns the fingerprint of a folded statement. For an INSERT, it does not depend on the order of the column list,
+ * which some programs build from a hash table.
+ */
+static uint64_t fingerprint_of(Str folded)
+{
+    SqlWalk w = sql_walk(folded);
+    uint64_t columns = 0;
+    if (!is_word_in(sql_walk_peek(&w), "insert")) {
+        return normalize_fingerprint(folded);
+    }
+    while (sql_walk_next(&w) && !sql_walk_is(&w, "( values select")) {
+    }
+    const size_t list_begin = (size_t)(w.text.p - folded.p);
+    while (sql_walk_next(&w) && w.depth > 0) {
+        columns += key_of_bytes(w.text);
+    }
+    if (!sql_walk_is(&w, ")") || !is_word_in(sql_walk_peek(&w), "values")) {
+        return normalize_fingerprint(folded);
+    }
+    const uint64_t rest = normalize_fingerprint(str_after(folded, (size_t)(w.text.p - folded.p)));
+    return key_of_pair(key_of_pair(normalize_fingerprint((Str){folded.p, list_begin}), columns), rest);
+}
+
 static uint64_t put_statements(Replay *r, const ReplaySession *s, StrBuf *out)
 {
     uint64_t seen[STATEMENTS_MAX], id = 0;
@@ -149,7 +175,7 @@ static uint64_t put_statements(Replay *r, const ReplaySession *s, StrBuf *out)
         strbuf_puts(out, i > 0 ? "; " : "");
         const size_t begin = out->len;
         put_folded(strbuf_str(&r->scratch), out);
-        const uint64_t fingerprint = normalize_fingerprint(str_after(strbuf_str(out), begin));
+        const uint64_t fingerprint = fingerprint_of(str_after(strbuf_str(out), begin));
         if (n_seen > 0 && memmem(seen, n_seen * sizeof *seen, &fingerprint, sizeof fingerprint) != NULL) {
             out->len = before;
         } else {
@@ -190,15 +216,19 @@ ReplayShape *replay_find_shape(Replay *r, const ReplaySession *s)
     return shape;
 }
 
+static void free_shape(Replay *r, ReplayShape *shape)
+{
+    strbuf_done(&shape->text);
+    strbuf_done(&shape->description);
+    each_text(&shape->difference, strbuf_done);
+    each_text(&shape->slowest, strbuf_done);
+    mem_free(&r->budget, shape, sizeof *shape);
+}
+
 void replay_free_shapes(Replay *r)
 {
     for (size_t i = 0; i < r->shapes.n; i++) {
-        ReplayShape *shape = r->shapes.v[i];
-        strbuf_done(&shape->text);
-        strbuf_done(&shape->description);
-        each_text(&shape->difference, strbuf_done);
-        each_text(&shape->slowest, strbuf_done);
-        mem_free(&r->budget, shape, sizeof *shape);
+        free_shape(r, r->shapes.v[i]);
     }
     VEC_DONE(&r->shapes);
     u64map_done(&r->shape_by_id);
@@ -221,9 +251,21 @@ double replay_shape_ratio(const Replay *r, const ReplayShape *shape)
     return (double)(replay_shape_us(r, shape, SIDE_TO) + 1) / (double)(replay_shape_us(r, shape, SIDE_FROM) + 1);
 }
 
+/*
+ * A background task or a cold cache can add a few milliseconds to any one call. So the lost time must be far more than
+ * that, or most of several calls must be slower. With concurrent clients the calls cannot be compared in pairs.
+ */
+static bool has_evidence(const Replay *r, const ReplayShape *shape)
+{
+    const bool is_repeated = r->n_clients > 0
+                                 ? shape->calls >= CONCURRENT_CALLS_MIN
+                                 : shape->slower_calls >= SLOWER_CALLS_MIN && 2 * shape->slower_calls > shape->calls;
+    return lost_us(r, shape) >= (is_repeated ? LOST_US_MIN : LOST_US_SUFFICIENT);
+}
+
 bool replay_is_slower(const Replay *r, const ReplayShape *shape)
 {
-    return lost_us(r, shape) >= SLOWER_US_MIN && replay_shape_ratio(r, shape) > r->slower_factor &&
+    return has_evidence(r, shape) && replay_shape_ratio(r, shape) > r->slower_factor &&
            shape->errors[SIDE_FROM] < shape->calls;
 }
 
@@ -245,6 +287,17 @@ static int worst_first(const void *a, const void *b, void *r)
 
 void replay_sort_shapes(Replay *r)
 {
+    size_t kept = 0;
+    for (size_t i = 0; i < r->shapes.n; i++) {
+        ReplayShape *shape = r->shapes.v[i];
+        if (shape->calls > 0 || shape->worst_verdict >= ANSWER_SAME_ERROR) {
+            r->shapes.v[kept++] = shape;
+        } else {
+            free_shape(r, shape);
+        }
+    }
+    r->shapes.n = kept;
+    u64map_clear(&r->shape_by_id);
     if (r->shapes.n > 1) {
         qsort_r(r->shapes.v, r->shapes.n, sizeof *r->shapes.v, worst_first, r);
     }

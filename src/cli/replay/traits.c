@@ -1,5 +1,5 @@
 /*
- * cli/replay/traits.c: see traits.h.
+ * cli/replay/traits.c: the traits of names, from the catalogs and from the statements that have run. See traits.h.
  */
 #include "cli/replay/traits.h"
 
@@ -12,36 +12,6 @@ enum {
     INHERITED = TRAIT_PICKS_ROWS | TRAIT_COLLECTS | TRAIT_CLOCK | TRAIT_CATALOG | TRAIT_VOLATILE | TRAIT_RANDOM |
                 TRAIT_SEQUENCE | TRAIT_DURATION
 };
-
-SqlWalk sql_walk(Str sql)
-{
-    return (SqlWalk){.scanner = scan_begin(sql.p, sql.len), .text = {sql.p, 0}};
-}
-
-bool sql_walk_next(SqlWalk *w)
-{
-    const ScanToken t = scan_next(&w->scanner);
-    w->depth += w->kind == SCAN_OPERATOR && is_type_in(w->text.p[0], "([");
-    w->last = w->text;
-    w->kind = t.kind;
-    w->text = (Str){w->scanner.text + t.begin, t.len};
-    w->depth -= w->kind == SCAN_OPERATOR && is_type_in(w->text.p[0], ")]");
-    return t.kind != SCAN_END;
-}
-
-Str sql_walk_peek(const SqlWalk *w)
-{
-    SqlWalk ahead = *w;
-    (void)sql_walk_next(&ahead);
-    return ahead.text;
-}
-
-Str sql_walk_name(const SqlWalk *w)
-{
-    return w->kind == SCAN_QUOTED_IDENT ? (Str){w->text.p + 1, w->text.len - 2}
-           : w->kind == SCAN_IDENT      ? w->text
-                                        : STR_LIT("");
-}
 
 /* ---- names ---- */
 
@@ -135,9 +105,9 @@ static const char NAMES_SQL[] =
     " UNION ALL SELECT 3, oid::text, 't', '' FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384"
     " UNION ALL SELECT 2, attname::text, '', 'nextval()' FROM pg_catalog.pg_attribute WHERE attidentity IN ('a', 'd')";
 
-static unsigned inherited(const NameTraits *names, Str definition)
+/* Returns the traits that a view or routine passes on to the statements that use it. */
+static unsigned inherited(unsigned traits)
 {
-    const unsigned traits = traits_of(names, definition);
     return (traits & INHERITED) |
            ((traits & (TRAIT_LIMIT | TRAIT_OFFSET | TRAIT_INNER_LIMIT)) != 0 ? TRAIT_PICKS_ROWS : 0);
 }
@@ -163,8 +133,8 @@ Status traits_load(NameTraits *names, Client *c, bool is_source, Error *err)
     for (bool has_news = st == ST_OK; has_news;) { /* Traits are only added, so this ends. */
         has_news = false;
         for (size_t i = 0; i < rows.n; i++) {
-            const unsigned traits = traits_of_kind(rows_text(&rows, i, 2)[0],
-                                                   inherited(names, str_from(rows_text(&rows, i, 3))), is_source);
+            const unsigned of_definition = inherited(traits_of(names, str_from(rows_text(&rows, i, 3))));
+            const unsigned traits = traits_of_kind(rows_text(&rows, i, 2)[0], of_definition, is_source);
             has_news |=
                 add(names, (NameUse)(rows_text(&rows, i, 0)[0] - '0'), str_from(rows_text(&rows, i, 1)), traits);
         }
@@ -173,153 +143,137 @@ Status traits_load(NameTraits *names, Client *c, bool is_source, Error *err)
     return st == ST_OK && names->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : st;
 }
 
-/* ---- statements ---- */
+/* ---- the effects of statements ---- */
 
-static unsigned traits_of_set(SqlWalk w)
+/* A walk that adds `traits` to the names that it meets. */
+typedef struct Marking {
+    NameTraits *names;
+    unsigned traits;
+    bool calls_random;
+} Marking;
+
+static void note(NameTraits *names, NameUse use, Str name, unsigned traits)
 {
-    const unsigned traits = is_word_in(sql_walk_peek(&w), "local") ? TRAIT_SET_LOCAL : TRAIT_SET;
-    while (sql_walk_next(&w)) {
-        if (is_word_in(sql_walk_name(&w), "transaction constraints transaction_read_only default_transaction_read_only "
-                                          "statement_timeout standard_conforming_strings") ||
-            (w.kind == SCAN_QUOTED_IDENT && w.text.p[0] != '"')) {
-            return TRAIT_TRANSACTION;
+    if (names->map.count < NOTED_NAMES_MAX) {
+        (void)add(names, use, name, traits);
+    }
+}
+
+/* Returns the table that the node writes to, or NULL. */
+static const AstRangeVar *written_table(const AstNode *node)
+{
+    switch (node->tag) {
+    case AST_INSERT_STMT: return ((const AstInsertStmt *)node)->relation;
+    case AST_UPDATE_STMT: return ((const AstUpdateStmt *)node)->relation;
+    case AST_DELETE_STMT: return ((const AstDeleteStmt *)node)->relation;
+    case AST_MERGE_STMT: return ((const AstMergeStmt *)node)->relation;
+    case AST_INTO_CLAUSE: return ((const AstIntoClause *)node)->relation;
+    default: return NULL;
+    }
+}
+
+static Status mark_written_tables(void *marking, AstNode *node)
+{
+    const Marking *m = marking;
+    const AstRangeVar *table = written_table(node);
+    if (table != NULL) {
+        note(m->names, NAME_OF_RELATION, table->name, m->traits);
+    }
+    return sql_each_child(node, mark_written_tables, marking);
+}
+
+/* Marks each column that the statement names, since the tree does not tell which of them gets a random value. */
+static Status mark_columns(void *marking, AstNode *node)
+{
+    Marking *m = marking;
+    if (node->tag == AST_RES_TARGET) {
+        note(m->names, NAME_OF_COLUMN, ((AstResTarget *)node)->name, m->traits);
+    } else if (node->tag == AST_COLUMN_REF) {
+        note(m->names, NAME_OF_COLUMN, sql_last_name(((AstColumnRef *)node)->names), m->traits);
+    } else if (node->tag == AST_FUNC_CALL) {
+        m->calls_random |= str_eq(sql_last_name(((AstFuncCall *)node)->name), STR_LIT("random"));
+    }
+    return sql_each_child(node, mark_columns, marking);
+}
+
+static Status mark_random_defaults(void *names, AstNode *node)
+{
+    const Str column = node->tag == AST_COLUMN_DEF        ? ((AstColumnDef *)node)->name
+                       : node->tag == AST_ALTER_TABLE_CMD ? ((AstAlterTableCmd *)node)->name
+                                                          : STR_LIT("");
+    if (column.len > 0) {
+        note(names, NAME_OF_COLUMN, column, traits_of_node(names, node) & TRAIT_RANDOM);
+    }
+    return sql_each_child(node, mark_random_defaults, names);
+}
+
+static void note_table(NameTraits *names, AstNode *statement, const AstRangeVar *table, unsigned traits)
+{
+    if ((traits & TRAIT_RANDOM) != 0) {
+        note(names, NAME_OF_RELATION, table->name, TRAIT_RANDOM_DEFAULT);
+        (void)mark_random_defaults(names, statement);
+    }
+}
+
+static void note_routine(NameTraits *names, const AstCreateFunctionStmt *routine)
+{
+    unsigned traits = routine->sql_body != NULL ? traits_of_node(names, routine->sql_body) : 0;
+    for (uint32_t i = 0; i < routine->options.count; i++) {
+        const AstDefElem *option = AST_CAST(routine->options.items[i], DefElem, DEF_ELEM);
+        if (str_eq(option->name, STR_LIT("as")) && option->arg != NULL && option->arg->tag == AST_NAME) {
+            traits |= traits_of(names, sql_last_name(((AstName *)option->arg)->names));
         }
     }
-    return traits;
+    note(names, NAME_OF_FUNCTION, sql_last_name(routine->name), inherited(traits));
 }
 
-/* Returns the traits that follow from a statement's first words. */
-static unsigned traits_of_start(SqlWalk w)
+/* A value of random() also decides which rows a statement writes, so its tables diverge. */
+static void note_written_values(NameTraits *names, AstNode *statement, unsigned traits)
 {
-    static const struct {
-        const char *words;
-        unsigned traits;
-    } rows[] = {
-        {"select with values table (", TRAIT_QUERY | TRAIT_HAS_PLAN},
-        {"insert update delete merge execute", TRAIT_HAS_PLAN | TRAIT_WRITES},
-        {"begin start commit end rollback abort savepoint release", TRAIT_TRANSACTION},
-        {"show", TRAIT_QUERY | TRAIT_CATALOG},
-        {"explain", TRAIT_CATALOG},
-        {"deallocate", TRAIT_DEALLOCATES},
-    };
-    (void)sql_walk_next(&w);
-    if (sql_walk_is(&w, "discard") && is_word_in(sql_walk_peek(&w), "all")) {
-        return TRAIT_SET | TRAIT_DEALLOCATES;
+    Marking columns = {names, traits & TRAIT_RANDOM, false}, tables = {names, 0, false};
+    if ((traits & TRAIT_RANDOM) != 0) {
+        (void)mark_columns(&columns, statement);
     }
-    for (unsigned i = 0; i < ARRAY_LEN(rows); i++) {
-        if (sql_walk_is(&w, rows[i].words)) {
-            return rows[i].traits;
-        }
+    if (columns.calls_random) {
+        tables.traits |= TRAIT_DIVERGED;
     }
-    return sql_walk_is(&w, "set reset") ? traits_of_set(w) : 0;
+    if ((traits & TRAIT_INSERTS) != 0) {
+        tables.traits |= TRAIT_RANDOM_ROWS;
+    }
+    (void)mark_written_tables(&tables, statement);
 }
 
-static unsigned traits_of_keyword(const SqlWalk *w)
+static void note_statement(NameTraits *names, AstNode *statement, unsigned traits)
 {
-    if (sql_walk_is(w, "insert update delete merge into") ||
-        (sql_walk_is(w, "share") && is_word_in(w->last, "for key"))) {
-        return sql_walk_is(w, "insert") ? TRAIT_WRITES | TRAIT_INSERTS : TRAIT_WRITES;
-    }
-    if (sql_walk_is(w, "limit offset") || sql_walk_is_fetch_first(w)) {
-        return w->depth > 0 ? TRAIT_INNER_LIMIT : sql_walk_is(w, "offset") ? TRAIT_OFFSET : TRAIT_LIMIT;
-    }
-    if (sql_walk_is(w, "fetch") || (sql_walk_is(w, "on") && is_word_in(w->last, "distinct"))) {
-        return TRAIT_PICKS_ROWS;
-    }
-    return sql_walk_is(w, "join union") ? TRAIT_JOINS : 0;
-}
-
-/* Is it current_setting() of one of the server's own settings? Those of applications have a dot. */
-static bool reads_server_setting(SqlWalk w)
-{
-    return sql_walk_is(&w, "current_setting") && sql_walk_next(&w) && sql_walk_next(&w) &&
-           memchr(w.text.p, '.', w.text.len) == NULL;
-}
-
-static unsigned traits_of_identifier(const NameTraits *names, const SqlWalk *w)
-{
-    const Str name = sql_walk_name(w);
-    unsigned traits = traits_of_name(names, NAME_OF_RELATION, name);
-    const unsigned of_function = traits_of_name(names, NAME_OF_FUNCTION, name);
-    if (of_function != 0 && is_word_in(sql_walk_peek(w), "(")) {
-        traits |= of_function;
-    }
-    if (w->kind == SCAN_QUOTED_IDENT && w->text.p[0] != '"') { /* U&"..." can spell any name */
-        traits |= TRAIT_VOLATILE;
-    }
-    return reads_server_setting(*w) ? traits | TRAIT_CATALOG : traits;
-}
-
-unsigned traits_of(const NameTraits *names, Str sql)
-{
-    SqlWalk w = sql_walk(sql);
-    unsigned traits = traits_of_start(w);
-    Str clause = {"", 0};
-    while (sql_walk_next(&w)) {
-        if (w.kind == SCAN_IDENT || w.kind == SCAN_QUOTED_IDENT) {
-            const unsigned own = traits_of_keyword(&w) | traits_of_identifier(names, &w);
-            clause =
-                w.depth == 0 && sql_walk_is(&w, "select from on where group order set returning") ? w.text : clause;
-            traits |=
-                (own & TRAIT_CLOCK) != 0 && !is_word_in(clause, "on where order set") ? own | TRAIT_SHOWS_CLOCK : own;
-        } else if (w.depth == 0 && sql_walk_is(&w, ",") && is_word_in(clause, "from")) {
-            traits |= TRAIT_JOINS;
-        } else if (sql_walk_is(&w, "'now'")) {
-            traits |= TRAIT_CLOCK;
-        }
-    }
-    return traits;
-}
-
-/* Moves to the last part of the name that follows. */
-static Str next_qualified_name(SqlWalk *w)
-{
-    while (sql_walk_next(w) && (sql_walk_is(w, ". from only if not exists") || is_word_in(sql_walk_peek(w), "."))) {
-    }
-    return sql_walk_name(w);
-}
-
-static void add_to_written(NameTraits *names, Str sql, unsigned traits)
-{
-    for (SqlWalk w = sql_walk(sql); names->map.count < NOTED_NAMES_MAX && sql_walk_next(&w);) {
-        if (sql_walk_is(&w, "into update delete") && !is_word_in(w.last, "for key do on then")) {
-            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), traits);
-        }
+    switch (statement->tag) {
+    case AST_CREATE_FUNCTION_STMT: note_routine(names, (AstCreateFunctionStmt *)statement); break;
+    case AST_VIEW_STMT: note(names, NAME_OF_RELATION, ((AstViewStmt *)statement)->view->name, inherited(traits)); break;
+    case AST_CREATE_STMT: note_table(names, statement, ((AstCreateStmt *)statement)->relation, traits); break;
+    case AST_ALTER_TABLE_STMT: note_table(names, statement, ((AstAlterTableStmt *)statement)->relation, traits); break;
+    default: note_written_values(names, statement, traits);
     }
 }
 
 void traits_note_diverged(NameTraits *names, Str sql)
 {
-    add_to_written(names, sql, TRAIT_DIVERGED);
+    SqlTree tree;
+    AstNode *statement = sql_tree_parse(&tree, names->map.budget, sql);
+    if (statement != NULL) {
+        (void)mark_written_tables(&(Marking){names, TRAIT_DIVERGED, false}, statement);
+    }
+    sql_tree_done(&tree);
 }
 
 void traits_note_effects(NameTraits *names, Str sql, unsigned traits)
 {
-    SqlWalk w = sql_walk(sql);
-    const bool defines = is_word_in(sql_walk_peek(&w), "create alter");
-    Str routine = {"", 0};
-    if ((traits & TRAIT_INSERTS) != 0 && (traits & (TRAIT_RANDOM | TRAIT_RANDOM_DEFAULT)) != 0) {
-        add_to_written(names, sql, TRAIT_RANDOM_ROWS);
-    }
-    if (!defines && ((traits & TRAIT_WRITES) == 0 || (traits & TRAIT_RANDOM) == 0)) {
+    const unsigned random = (traits & TRAIT_INSERTS) != 0 ? TRAIT_RANDOM | TRAIT_RANDOM_DEFAULT : TRAIT_RANDOM;
+    if ((traits & TRAIT_DEFINES) == 0 && ((traits & TRAIT_WRITES) == 0 || (traits & random) == 0)) {
         return;
     }
-    while (names->map.count < NOTED_NAMES_MAX && sql_walk_next(&w)) {
-        if (defines && sql_walk_is(&w, "function procedure")) {
-            routine = next_qualified_name(&w);
-        } else if (defines && sql_walk_is(&w, "view")) {
-            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), inherited(names, sql));
-        } else if (defines && sql_walk_is(&w, "table") && (traits & TRAIT_RANDOM) != 0) {
-            (void)add(names, NAME_OF_RELATION, next_qualified_name(&w), TRAIT_RANDOM_DEFAULT);
-        } else if (w.kind == SCAN_DOLLAR_STRING) {
-            const char *tag_end = memchr(w.text.p + 1, '$', w.text.len - 1);
-            (void)add(names, NAME_OF_FUNCTION, routine,
-                      inherited(names, str_after(w.text, (size_t)(tag_end - w.text.p) + 1)));
-        } else if (!defines && sql_walk_is(&w, "random")) {
-            traits_note_diverged(names, sql);
-            return;
-        } else {
-            (void)add(names, NAME_OF_COLUMN, sql_walk_name(&w), traits & TRAIT_RANDOM);
-        }
+    SqlTree tree;
+    AstNode *statement = sql_tree_parse(&tree, names->map.budget, sql);
+    if (statement != NULL) {
+        note_statement(names, statement, traits);
     }
+    sql_tree_done(&tree);
 }

@@ -1,18 +1,16 @@
 /*
- * cli/replay/traits.h: classifies a statement by its tokens. A *trait* is a flag that describes an effect of the
+ * cli/replay/traits.h: classifies a statement by its syntax tree. A *trait* is a flag that describes an effect of the
  * statement, or a reason why its result may differ between two correct servers.
  *
- * It uses tokens instead of a syntax tree, because the statements may be written for a newer PostgreSQL than our
- * grammar. Names are matched without their schemas, so a statement may get a trait that it does not have.
+ * Names are matched without their schemas, so a statement may get a trait that it does not have.
  */
 #ifndef RDB_CLI_REPLAY_TRAITS_H
 #define RDB_CLI_REPLAY_TRAITS_H
 
-#include "cli/replay/wire.h"
-#include "parse/scan.h"
+#include "cli/replay/sql_text.h"
 
 typedef enum Trait {
-    /* By the first words. */
+    /* By the kind of statement. */
     TRAIT_QUERY = 1 << 0,
     TRAIT_HAS_PLAN = 1 << 1,
     TRAIT_TRANSACTION = 1 << 2,
@@ -40,6 +38,13 @@ typedef enum Trait {
     TRAIT_RANDOM_DEFAULT = 1 << 22, /* a table has a column with a random default */
     TRAIT_RANDOM_ROWS = 1 << 23,    /* the replay has inserted random values into a table */
     TRAIT_USER_TABLE = 1 << 24,     /* only for a NAME_OF_OID: it is a user's table */
+    /* For sending it. */
+    TRAIT_UNPARSED = 1 << 25,   /* it does not parse, so it has only the traits of the words in it */
+    TRAIT_BEGINS = 1 << 26,     /* BEGIN, START TRANSACTION or SAVEPOINT */
+    TRAIT_BOUNDARY = 1 << 27,   /* it begins or ends a transaction, or rolls back a part of it */
+    TRAIT_COPIES_IN = 1 << 28,  /* COPY FROM STDIN */
+    TRAIT_PARAMETERS = 1 << 29, /* it has a parameter such as $1 */
+    TRAIT_DEFINES = 1 << 30,    /* it creates a routine, view or table, or alters a table */
 } Trait;
 
 /*
@@ -63,8 +68,11 @@ bool traits_is_user_table(const NameTraits *names, uint32_t oid);
 /* Returns the Trait bits of a function, relation or column, or 0 if the name is unknown. */
 unsigned traits_of_name(const NameTraits *names, NameUse use, Str name);
 
-/* Returns the Trait bits of a statement, from its keywords and from the names that it uses. */
+/* Returns the Trait bits of a text of any number of statements, from their clauses and from the names that they use. */
 unsigned traits_of(const NameTraits *names, Str sql);
+
+/* Returns the Trait bits of a part of a statement. */
+unsigned traits_of_node(const NameTraits *names, AstNode *node);
 
 /* Marks the tables that the statement writes with TRAIT_DIVERGED. */
 void traits_note_diverged(NameTraits *names, Str sql);
@@ -74,39 +82,5 @@ void traits_note_diverged(NameTraits *names, Str sql);
  * marks where it has stored random values.
  */
 void traits_note_effects(NameTraits *names, Str sql, unsigned traits);
-
-/* An iterator over the tokens of a statement. */
-typedef struct SqlWalk {
-    Scanner scanner;
-    ScanKind kind;
-    Str text, last; /* the current token, and the one before it */
-    int depth;      /* of nested brackets; a bracket itself counts as outside */
-} SqlWalk;
-
-/* Returns an iterator that stands before the first token of `sql`. */
-SqlWalk sql_walk(Str sql);
-
-/* Advances to the next token. Returns false at the end of the text. */
-bool sql_walk_next(SqlWalk *w);
-
-/* Returns the text of the next token without advancing. */
-Str sql_walk_peek(const SqlWalk *w);
-
-/* Returns the current identifier without its quotes, or an empty string if the token is no identifier. */
-Str sql_walk_name(const SqlWalk *w);
-
-/* Returns whether the current token is one of the space-separated lower-case `words`, ignoring case. */
-static inline bool sql_walk_is(const SqlWalk *w, const char *words)
-{
-    return is_word_in(w->text, words);
-}
-
-/*
- * Returns whether the current token begins a query's FETCH FIRST or FETCH NEXT clause, as opposed to a FETCH statement.
- */
-static inline bool sql_walk_is_fetch_first(const SqlWalk *w)
-{
-    return sql_walk_is(w, "fetch") && w->last.len > 0 && is_word_in(sql_walk_peek(w), "first next");
-}
 
 #endif
