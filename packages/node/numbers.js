@@ -9,6 +9,9 @@ const EXACT_TYPES = new Map([
   ['bigint[]', BigInt],
   ['numeric', String],
   ['numeric[]', String],
+  // These are a Number exactly, even where JavaScript prints other digits for it than the server.
+  ['double precision', Number],
+  ['double precision[]', Number],
 ]);
 
 function significantDigits(text) {
@@ -49,7 +52,9 @@ function exactRows(json) {
 function warnOfLostDigits(json) {
   if (!MANY_DIGITS.test(json)) return;
   const names = new Set();
-  convertRows(json, losesDigits, (_, { name }) => names.add(name));
+  convertRows(json, losesDigits, (_, { name, type }) => {
+    if (EXACT_TYPES.get(type) !== Number) names.add(name);
+  });
   for (const name of names) {
     const message = `a number in column ${JSON.stringify(name)} has lost digits; execute(sql, { exact: true }) keeps them`;
     process.emitWarning(message, { code: 'RUSTDB_LOST_DIGITS' });

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error_context.h"
 #include "base/str.h"
 
 /* The message may take up to MESSAGE_MAX bytes; message, detail, hint and context leave NAMES_RESERVE of the text. */
@@ -250,4 +251,18 @@ void err_in_internal_query(Error *err, const char *query, size_t len)
         err->internal_position = err->position;
     }
     err->position = 0;
+}
+
+const char *err_context_with_query(const Error *err, ErrorContext *room)
+{
+    enum { SHOWN_BYTES = 620 }; /* as for a statement that is no internal query */
+    if (err->internal_query == NULL) {
+        return err->context;
+    }
+    const size_t len = strlen(err->internal_query), shown = utf8_clip(err->internal_query, len, SHOWN_BYTES);
+    const bool has_context = err->context != NULL;
+    /* The query and the context lie in err->text together, beside NAMES_RESERVE, so the result fits. */
+    (void)snprintf(room->text, sizeof room->text, "SQL statement \"%.*s%s\"%s%s", (int)shown, err->internal_query,
+                   shown < len ? "..." : "", has_context ? "\n" : "", has_context ? err->context : "");
+    return room->text;
 }

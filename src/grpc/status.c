@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "base/error_context.h"
+
 /* Of a trailer's value, once it is encoded. */
 enum { MESSAGE_BYTES = 2048, TEXT_BYTES = 1024, NAME_BYTES = 192 };
 
@@ -105,6 +107,7 @@ static void put_number(HttpExchange *x, const char *name, int number)
 void grpc_put_error(HttpExchange *x, GrpcCode code)
 {
     const Error *problem = http_error(x);
+    ErrorContext context;
     ASSERT(code != GRPC_OK);
     put_number(x, "grpc-status", (int)code);
     put_text(x, "grpc-message", problem->message, MESSAGE_BYTES);
@@ -114,7 +117,7 @@ void grpc_put_error(HttpExchange *x, GrpcCode code)
     if (problem->position != 0) {
         put_number(x, "rustdb-position", problem->position);
     }
-    put_text(x, "rustdb-where", problem->context, TEXT_BYTES);
+    put_text(x, "rustdb-where", err_context_with_query(problem, &context), TEXT_BYTES);
     put_text(x, "rustdb-schema", problem->schema_name, NAME_BYTES);
     put_text(x, "rustdb-table", problem->table_name, NAME_BYTES);
     put_text(x, "rustdb-column", problem->column_name, NAME_BYTES);

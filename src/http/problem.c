@@ -1,6 +1,7 @@
 /*
  * http/problem.c: errors as HTTP statuses and as application/problem+json (RFC 9457).
  */
+#include "base/error_context.h"
 #include "http/http_int.h"
 #include "types/json/json.h"
 
@@ -82,6 +83,7 @@ static void put_member(const char *name, const char *text, StrBuf *out)
 
 void http_put_problem(const Error *problem, unsigned status, StrBuf *out)
 {
+    ErrorContext context;
     strbuf_printf(out, "{\"type\":\"about:blank\",\"title\":\"%s\",\"status\":%u", status_phrase(status), status);
     put_member("severity", "ERROR", out);
     put_member("code", problem->sqlstate, out);
@@ -91,7 +93,7 @@ void http_put_problem(const Error *problem, unsigned status, StrBuf *out)
     if (problem->position != 0) {
         strbuf_printf(out, ",\"position\":%d", problem->position);
     }
-    put_member("where", problem->context, out);
+    put_member("where", err_context_with_query(problem, &context), out);
     put_member("schema", problem->schema_name, out);
     put_member("table", problem->table_name, out);
     put_member("column", problem->column_name, out);

@@ -1,7 +1,7 @@
 /*
  * sysinfo/large_object.c: the functions lo_* on large objects, and their privileges.
  *
- * lo_import and lo_export are not here: SQL has no access to the server's files.
+ * lo_import and lo_export are not implemented.
  */
 #include "catalog/objects/large_object.h"
 

@@ -17,6 +17,9 @@ const kept = String.raw`select 9007199254740992, 1e30, 0.10000000000000000000, p
   'a\" 9007199254740993 \'`;
 assert.deepEqual(await run(kept), [[[2 ** 53, 1e30, 0.1, Math.PI, -1e-300, 0, 'a\\" 9007199254740993 \\']], []]);
 
+const floats = 'select 1e23::float8, array[1e23::float8]'; // The server prints 9.999999999999999e+22.
+for (const exact of [false, true]) assert.deepEqual(await run(floats, { exact }), [[[1e23, [1e23]]], []]);
+
 const lossy = `select 9007199254740993 id, 1 / 3.0 third, array[null, -9007199254740993] ids, 1e400 huge, 'NaN'::numeric n,
   '{"a": [9007199254740993, 1.5], "__proto__": 1}'::jsonb doc, 2 small from generate_series(1, 2)`;
 const [rounded, named] = await run(lossy);

@@ -8,6 +8,7 @@ import datetime
 import signal
 import threading
 import warnings
+from unittest import mock
 
 from python_package import ENGINE, one, optional, raises, run, rustdb
 
@@ -110,6 +111,16 @@ def a_query_names_frames_in_variables():
             assert one(c, "select sum(n) from kept") == 18 and c.in_transaction != autocommit
 
 
+def an_earlier_level_names_no_frames():
+    with ENGINE.connect() as c, mock.patch.object(rustdb.variables, "is_frame", return_value=True):
+        scope = {"sale": read(c, "select 1 n")}
+        c.execute("set compatibility_level = '0.5'")
+        with raises(rustdb.ProgrammingError, "does not exist"):
+            rustdb.analysis.read(c._session, "table sale", None, scope)
+        c.rollback()
+        assert list(rustdb.analysis.read(c._session, "table sale", None, scope).types) == ["n"]
+
+
 def infinite_times_become_the_ends_of_pythons_range():
     optional("pandas"), optional("polars")
     sql = ("select v::date d, v::timestamp t, v::timestamptz z, v::interval i, array[v::date] a"
@@ -156,5 +167,5 @@ def money_and_vectors_are_numbers_on_request():
 
 run(a_failure_undoes_only_its_own_call, an_interrupt_undoes_only_its_own_call, a_text_may_still_control_its_transaction,
     a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies, a_query_names_frames_in_variables,
-    infinite_times_become_the_ends_of_pythons_range, nanoseconds_are_rounded_with_a_warning,
-    money_and_vectors_are_numbers_on_request)
+    an_earlier_level_names_no_frames, infinite_times_become_the_ends_of_pythons_range,
+    nanoseconds_are_rounded_with_a_warning, money_and_vectors_are_numbers_on_request)

@@ -7,6 +7,7 @@ The expected fields are those that PostgreSQL 15 sends.
 import sys
 
 import tap
+import web
 from pgwire import PgError
 from server import Server
 
@@ -67,8 +68,15 @@ def passwords_and_long_texts_stay_out():
     assert fields["W"].startswith('SQL statement "'), fields
 
 
+def the_log_and_http_have_the_statement_in_the_context():
+    block = "do $$ begin execute 'select ' || 'missing'; end $$"
+    assert web.query(server, block).json()["where"].startswith('SQL statement "select missing"\nPL/pgSQL function')
+    assert 'CONTEXT: SQL statement "select missing"' in server.log()
+
+
 with Server(sys.argv[1]) as server:
     c = server.connect()
     c.query("create table t (a text)")
     tap.run(statements_and_expressions_of_plpgsql, the_innermost_query_is_named, a_caught_error_keeps_its_place,
-            the_body_of_an_sql_function, syntax_errors_in_create_function, passwords_and_long_texts_stay_out)
+            the_body_of_an_sql_function, syntax_errors_in_create_function, passwords_and_long_texts_stay_out,
+            the_log_and_http_have_the_statement_in_the_context)

@@ -10,6 +10,7 @@ from .statement import quoted
 
 T = TypeVar("T")
 MISSING_TABLE = re.compile(r'relation "(.*)" does not exist')
+LEVELS_WITHOUT_NAMED_FRAMES = ("0.3", "0.4", "0.5")
 
 
 def of_caller() -> Mapping[str, Any]:
@@ -31,6 +32,12 @@ def find(variables: Mapping[str, Any], name: str) -> Any:
     return found[0] if len(found) == 1 else None
 
 
+def may_name_frames(session: Any) -> bool:
+    """A program of an earlier release may rely on the error to learn that it has yet to load the frame of that name."""
+    (level,), = atomic.run(session, lambda: list(session.execute("SHOW compatibility_level", None)))
+    return level not in LEVELS_WITHOUT_NAMED_FRAMES
+
+
 def load_temporary(session: Any, name: str, frame: Any) -> None:
     loading.load(session, name, frame, "pg_temp", replaces=True)
     session.execute(f"ANALYZE pg_temp.{quoted(name)}", None)
@@ -44,7 +51,7 @@ def run(session: Any, variables: Mapping[str, Any], query: Callable[[], T], load
         missing = MISSING_TABLE.fullmatch(error.message)
         name = missing[1] if missing else ""
         frame = None if not name or name in loaded else find(variables, name)
-        if frame is None:
+        if frame is None or not may_name_frames(session):
             raise
 
     def with_copy() -> T:

@@ -609,7 +609,6 @@ static Status may_reference(Ddl *d, const ForeignKey *f)
     return catalog_may_use_columns(d->cx, d->v, f->parent, ACL_REFERENCES, uses, f->n, 0);
 }
 
-/* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
 /*
  * Checks the placement and the rows for a foreign key that is not in the catalog yet. Afterwards the checks would have
  * to load the referenced table's definition again, with all foreign keys that reference it.
@@ -642,6 +641,7 @@ static Status check_new_foreign_key(Ddl *d, ForeignKey *f, const CatConstraintNe
     return k->not_valid || is_empty ? ST_OK : refuse_orphans(d, f->child, f->parent, &c);
 }
 
+/* Writers of both tables wait: a check of all rows and the constraint's first change must not miss each other. */
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
     ForeignKey f = {.child = rel, .has_period = c->has_period};

@@ -3,6 +3,7 @@
  */
 #include "distributed/link/wire.h"
 
+#include "base/error_context.h"
 #include "base/minmax.h"
 #include "distributed/link/participant_int.h"
 
@@ -46,9 +47,11 @@ void wire_put_field(StrBuf *out, Str field)
 /* The status goes by its name, which stays the same when a later version numbers it otherwise. */
 void wire_put_error(StrBuf *out, const Error *err)
 {
+    ErrorContext room;
+    const char *context = err_context_with_query(err, &room);
     const char *const texts[ERROR_TEXTS] = {err->message,    err->detail,      err->hint,          err->schema_name,
                                             err->table_name, err->column_name, err->datatype_name, err->constraint_name,
-                                            err->routine,    err->context};
+                                            err->routine,    context};
     wire_put_field(out, str_from(status_name(err->status)));
     wire_put_field(out, (Str){err->sqlstate, sizeof err->sqlstate - 1});
     for (size_t i = 0; i < ERROR_TEXTS; i++) {

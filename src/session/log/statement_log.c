@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/error_context.h"
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "parse/connection_secrets.h"
@@ -312,7 +313,7 @@ static void copy_shown(const Session *s, const Error *err, Error *out_shown)
 {
     err_copy(out_shown, err);
     if (is_terse(s)) {
-        out_shown->detail = out_shown->hint = out_shown->context = NULL;
+        out_shown->detail = out_shown->hint = out_shown->context = out_shown->internal_query = NULL;
     }
     for (size_t at = 0, len = 0; at < out_shown->used; at += len + 1) {
         len = strlen(out_shown->text + at);
@@ -380,6 +381,8 @@ void session_log_error(Session *s)
     copy_shown(s, &s->error, &shown);
     s->own->log.has_logged_end = session_ends_with(shown.status);
     LogRecord record = log_record_of_error(s->own->log.has_logged_end ? LOG_FATAL : LOG_ERROR, &shown);
+    ErrorContext context;
+    record.context = err_context_with_query(&shown, &context);
     record.wants_statement = true;
     const bool names_statement = a->query_len > 0 && names_statement_at(s, record.level);
     if (names_statement && a->is_cut && log_is_postgres(s->engine->log)) {
