@@ -3,7 +3,6 @@ project('rustdb', 'c',
   license: 'PostgreSQL',
   meson_version: '>= 1.0.0',
   default_options: [
-    'c_std=gnu17',
     'buildtype=debugoptimized', # -O2 -g; ASSERT is on in every build
     'warning_level=2',
     'werror=true',
@@ -24,6 +23,18 @@ fs = import('fs')
 cc = meson.get_compiler('c')
 python = find_program('/usr/bin/python3', 'python3') # Debian's own first: others may shadow it in PATH
 extension_sources = find_program('tools/extension_sources.sh')
+
+# The languages are C23 and C++23. Debian 12's Meson does not know their names, so they are given as arguments.
+
+add_languages('cpp', native: false)
+foreach compiler : [cc, meson.get_compiler('cpp')]
+  if not compiler.version().version_compare(compiler.get_id() == 'gcc' ? '>= 16' : '>= 22')
+    error('RustDB needs GCC 16 or clang 22, but the compiler is @0@ @1@. CC and CXX choose another.'.format(
+      compiler.get_id(), compiler.version()))
+  endif
+endforeach
+add_project_arguments('--std=gnu23', language: 'c')
+add_project_arguments('--std=gnu++23', language: 'cpp')
 
 # Options.
 
@@ -72,6 +83,11 @@ endif
 if cc.get_id() == 'gcc'
   args += '-Wno-clobbered'
 endif
+# An initialiser clears all bytes of a union, and the padding of a struct, as it does with clang. Otherwise {0} would
+# clear only a union's first member, and bytes of the stack could reach a hash or the disk.
+if cc.get_id() == 'gcc'
+  args += '-fzero-init-padding-bits=all'
+endif
 if fuzz
   if cc.get_id() != 'clang'
     error('-Dfuzz=true needs clang: CC=clang meson setup ...')
@@ -103,7 +119,7 @@ spatial_plugin = shared_module('rustdb-spatial', spatial_plugin_sources,
   cpp_args: '-fno-sanitize=all',
   link_args: ['-fno-sanitize=all', '-Wl,-z,relro,-z,now', '-Wl,--version-script,' + spatial_plugin_exports],
   link_depends: spatial_plugin_exports,
-  override_options: ['cpp_std=gnu++20', 'optimization=2'],
+  override_options: ['optimization=2'],
   include_directories: include_dirs,
   dependencies: spatial_deps,
   gnu_symbol_visibility: 'hidden',
@@ -113,7 +129,7 @@ spatial_plugin = shared_module('rustdb-spatial', spatial_plugin_sources,
 spatial_worker = executable('rustdb-geos', spatial_worker_sources,
   cpp_args: '-fno-sanitize=all',
   link_args: ['-fno-sanitize=all', '-Wl,-z,relro,-z,now'],
-  override_options: ['cpp_std=gnu++20', 'optimization=2'],
+  override_options: ['optimization=2'],
   include_directories: include_dirs,
   dependencies: [spatial_deps[0], dependency('threads'), spatial_deps[1].partial_dependency(compile_args: true)],
   install: true,

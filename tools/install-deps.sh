@@ -36,7 +36,7 @@ libcurl4-openssl-dev libgeos-dev libproj-dev tzdata
 # The build does without these, so only root is asked for them.
 [ "$(id -u)" -ne 0 ] || build_packages="$build_packages liburing-dev"
 test_packages='
-ccache clang clang-format clang-tidy flake8 libclang-rt-dev libfuse3-dev libsqlite3-dev llvm mold mypy
+ccache clang-22 clang-format clang-tidy-22 flake8 libclang-rt-22-dev libfuse3-dev libsqlite3-dev llvm-22 mold mypy
 openssl postgresql-client python3-psycopg2
 git locales procps python3-pytest python3-venv valgrind
 curl iproute2 nginx-light|nginx python3-h2 python3-yaml

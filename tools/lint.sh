@@ -71,7 +71,7 @@ each() {
     [ $# -eq 0 ] || "${command[@]}" "$@" || failed=1
 }
 
-c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
+c_flags=(-std=gnu23 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include/llhttp
     -isystem /usr/include/libxml2 -isystem /usr/include/fuse3 -isystem /usr/include/valgrind)
 c_flags+=(-isystem "$(/usr/bin/python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')")
 
@@ -101,7 +101,7 @@ tidy() {
     [ -z "${CHECKED_AT-}" ] || batch=$(($# / 100 + 1))
     printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
     printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n "$batch" \
-        clang-tidy --quiet "--checks=$checks" -p "$generated" 2>&1 |
+        clang-tidy-22 --quiet "--checks=$checks" -p "$generated" 2>&1 |
         { grep -v ' generated\.$' || true; }
     return "${PIPESTATUS[1]}"
 }
@@ -120,7 +120,7 @@ check_go() {
 each clang-format --dry-run --Werror -- "${c_files[@]}" "${cpp_files[@]}"
 mapfile -t unchecked < <(printf '%s\n' "${c_files[@]}" | grep . | sort | comm -23 - <(checked_already))
 each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${unchecked[@]}"
-c_flags=(-xc++ -std=gnu++20 -Isrc)
+c_flags=(-xc++ -std=gnu++23 -Isrc)
 # The clients' headers come from conda-forge.
 mapfile -t unchecked_cpp < <(printf '%s\n' "${cpp_files[@]}" | grep . | grep -v '^tests/clients/')
 each tidy "${CHECKED_AT:+-clang-analyzer-*}" -- "${unchecked_cpp[@]}"

@@ -8,7 +8,6 @@
 #ifndef RDB_ACCESS_KEY_FILTER_H
 #define RDB_ACCESS_KEY_FILTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef RDB_ARROW_C_DATA_H
 #define RDB_ARROW_C_DATA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -58,7 +58,7 @@ bool scram_derive(const uint8_t salted[SCRAM_KEY_BYTES], uint8_t out_client_key[
            hmac_sha256(salted, SCRAM_KEY_BYTES, "Server Key", 10, out_server_key);
 }
 
-static const char BASE64[64] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+static const char BASE64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 void base64_encode(const uint8_t *p, size_t bytes, char *out)
 {

@@ -4,7 +4,6 @@
 #ifndef RDB_AUTH_ORIGIN_H
 #define RDB_AUTH_ORIGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef enum ClientProtocol {

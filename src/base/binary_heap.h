@@ -27,7 +27,6 @@
 #ifndef RDB_BASE_BINARY_HEAP_H
 #define RDB_BASE_BINARY_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DEFINE_BINARY_HEAP(name, Item, is_before)                                                                      \

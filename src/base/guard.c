@@ -10,7 +10,7 @@
 
 enum { CAUSE_BYTES = 1024 };
 
-_Thread_local GuardThread guard_thread;
+thread_local GuardThread guard_thread;
 static void (*_Atomic before_abort)(void);
 
 bool guard_is_enabled(void)

@@ -62,7 +62,7 @@ typedef struct GuardThread {
     uint32_t holds;
     bool reporting; /* a failure is being logged, or has been logged and the process is about to end */
 } GuardThread;
-extern _Thread_local GuardThread guard_thread;
+extern thread_local GuardThread guard_thread;
 
 /*
  * Records that the calling thread holds something that others wait for, so that no guard outside may skip its frames

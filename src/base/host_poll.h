@@ -15,7 +15,7 @@ typedef struct HostPoll {
     void (*call)(int waits_for_lock); /* NULL: the thread is not the host's */
     uint32_t crew_holds;              /* those of guard_thread.holds for which no other statement waits */
 } HostPoll;
-extern _Thread_local HostPoll host_poll;
+extern thread_local HostPoll host_poll;
 
 /* Returns whether the calling thread is the host's and holds nothing that another statement could wait for. */
 static inline bool host_may_poll(void)

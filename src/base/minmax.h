@@ -18,7 +18,7 @@
 #define MINMAX_NUMBERED(a, op, b, number) MINMAX_CHOOSE(a, op, b, number)
 #define MINMAX_CHOOSE(a, op, b, number)                                                                                \
     __extension__({                                                                                                    \
-        const __typeof__((a) + (b)) first_##number = (a), second_##number = (b);                                       \
+        const typeof((a) + (b)) first_##number = (a), second_##number = (b);                                           \
         first_##number op second_##number ? first_##number : second_##number;                                          \
     })
 

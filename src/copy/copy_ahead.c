@@ -30,7 +30,7 @@ enum {
 };
 
 typedef struct AheadBlock {
-    _Alignas(CACHE_LINE_BYTES) Chunk rows;
+    alignas(CACHE_LINE_BYTES) Chunk rows;
     CopyRowAt *lines;
     uint32_t n_lines;
     bool is_read; /* `rows` has a row for each line */
@@ -43,7 +43,7 @@ typedef struct AheadGroup {
 } AheadGroup;
 
 typedef struct Reader {
-    _Alignas(CACHE_LINE_BYTES) Ctx cx;
+    alignas(CACHE_LINE_BYTES) Ctx cx;
     Error err;
     GuardOwner guard;
     Arena batch;

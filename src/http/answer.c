@@ -58,8 +58,8 @@ static void add_default(HttpExchange *x, const char *name, Str value)
 /* RFC 9110, section 5.6.7. The text is kept for the second that it names. */
 static Str date_text(void)
 {
-    static _Thread_local time_t kept;
-    static _Thread_local char text[64];
+    static thread_local time_t kept;
+    static thread_local char text[64];
     const time_t now = (time_t)(os_wall_us() / 1000000);
     struct tm t;
     if (now != kept && gmtime_r(&now, &t) != NULL) {

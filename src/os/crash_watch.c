@@ -49,7 +49,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static CrashWatch *watches;
 
 static WatchedWork for_clients;
-static _Thread_local WatchedWork *current;
+static thread_local WatchedWork *current;
 
 /* ---- suspects ---- */
 

@@ -5,7 +5,6 @@
 #define RDB_OS_INSTALLED_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/status.h"
 

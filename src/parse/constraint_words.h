@@ -8,7 +8,6 @@
 #ifndef RDB_PARSE_CONSTRAINT_WORDS_H
 #define RDB_PARSE_CONSTRAINT_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { CONSTRAINT_WORDS_MAX = 6 };

@@ -18,8 +18,6 @@
 #ifndef RDB_PARSE_TOKENS_H
 #define RDB_PARSE_TOKENS_H
 
-#include <stdbool.h>
-
 #include "parse/constraint_words.h"
 
 /* How far a statement has come towards a table constraint, and through NOT NULL c. */

@@ -10,7 +10,7 @@
 #include "peer/small_file.h"
 #include "tls/tls_node.h"
 
-static const char IDENTITY_MAGIC[8] = "RDBNODE1";
+[[gnu::nonstring]] static const char IDENTITY_MAGIC[8] = "RDBNODE1";
 
 typedef struct IdentityFile {
     char magic[8];

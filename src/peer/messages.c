@@ -329,8 +329,8 @@ void peers_poll(Peers *p, int64_t timeout_us, const PeerReceiver *receiver)
         tend_channel(p, node, &node->outgoing, receiver, polled_us);
         const bool is_lost = node->has_unreported_loss;
         node->has_unreported_loss = false;
-        if (is_lost && receiver->unreachable != NULL) {
-            receiver->unreachable(receiver->arg, node->id);
+        if (is_lost && receiver->node_lost != NULL) {
+            receiver->node_lost(receiver->arg, node->id);
         }
     }
 }

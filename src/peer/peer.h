@@ -158,7 +158,7 @@ typedef struct PeerReceiver {
     /* `payload` is valid during the call, and not aligned. The callbacks may call peers_send. */
     void (*message)(void *arg, NodeId from, uint8_t kind, Str payload);
     /* The connection to the node has broken or could not be made, and queued messages are lost. May be NULL. */
-    void (*unreachable)(void *arg, NodeId node);
+    void (*node_lost)(void *arg, NodeId node);
     void *arg;
 } PeerReceiver;
 

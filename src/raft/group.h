@@ -11,7 +11,6 @@
 #ifndef RDB_RAFT_GROUP_H
 #define RDB_RAFT_GROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/ctx.h"

@@ -18,7 +18,7 @@
 /* clang-format on */
 
 typedef struct Libcurl {
-#define POINTER_TO(name) __typeof__(curl_##name) *(name);
+#define POINTER_TO(name) typeof(curl_##name) *(name);
     LIBCURL_FUNCTIONS(POINTER_TO)
 #undef POINTER_TO
 } Libcurl;

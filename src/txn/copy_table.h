@@ -20,7 +20,7 @@ STATUS txn_copy_table(Ctx *cx, Txn *t, TxnTable *from, const HeapShape *shape, T
 /* ---- for this folder ---- */
 
 typedef struct PageImage {
-    _Alignas(16) uint8_t page[PAGE_BYTES];
+    alignas(16) uint8_t page[PAGE_BYTES];
     uint8_t scratch[HEAP_DATA_MAX];
     Tid left_out[HEAP_SLOTS_MAX]; /* visible rows that are packed, or whose version does not fit the page */
     uint32_t n_left_out;

@@ -5,7 +5,7 @@
 
 #include "types/text/regex_int.h"
 
-_Thread_local bool wants_earlier_results;
+thread_local bool wants_earlier_results;
 
 /* SIMILAR TO, whose patterns begin so, has misread some brackets. */
 bool regex_keeps_matches(Str pattern)

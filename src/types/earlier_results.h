@@ -12,7 +12,7 @@
 #include "base/guard.h"
 #include "base/str.h"
 
-extern _Thread_local bool wants_earlier_results;
+extern thread_local bool wants_earlier_results;
 
 /* The Status of `call`, which runs in that state. The guard lets no failed assertion skip its end. */
 #define WITH_RESULTS(are_earlier, cx, call)                                                                            \

@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def flight_sql(program, prefix):
     with tempfile.TemporaryDirectory() as folder, Server(program, "--tls") as s:
         client = f"{folder}/arrow_flight_sql"
-        subprocess.run(["g++", "-std=c++20", "-isystem", prefix / "include", HERE / "arrow_flight_sql.cc", "-o", client,
+        subprocess.run(["g++", "-std=c++23", "-isystem", prefix / "include", HERE / "arrow_flight_sql.cc", "-o", client,
                         f"-L{prefix}/lib", f"-Wl,-rpath,{prefix}/lib", "-larrow_flight_sql", "-larrow_flight",
                         "-larrow"], check=True)
         return subprocess.run([client, str(s.port), f"{s.data}/server.crt"], check=False).returncode

@@ -101,7 +101,7 @@ struct World {
 
 /* Prints the violation, and ends the process with EXIT_VIOLATION. */
 enum { EXIT_VIOLATION = 3 };
-_Noreturn void violation(const World *w, const char *fmt, ...) PRINTF_LIKE(2, 3);
+[[noreturn]] void violation(const World *w, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void note(const World *w, const char *fmt, ...) PRINTF_LIKE(2, 3); /* with --verbose */
 void must(const World *w, Status st, const Error *err, const char *doing);
 #define MUST_HAVE(allocated) ASSERT(allocated)

@@ -19,7 +19,7 @@ void spies_watch(World *w)
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): the linker's names */
-#define SPY(name) __typeof__(name) __real_##name, __wrap_##name
+#define SPY(name) typeof(name) __real_##name, __wrap_##name
 SPY(entry_log_append);
 SPY(entry_log_close);
 SPY(entry_log_commit);

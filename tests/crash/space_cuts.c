@@ -113,7 +113,7 @@ static void take_digest(Sql *q, char out[DIGEST_BYTES])
 /* Recovery must not leave the rows of a released extent in the file, where a repair would find them. */
 static void assert_no_stray_rows(Sql *q)
 {
-    static _Alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
+    static alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
     Store *store = engine_store(q->engine);
     const PageHeader *h = page_header_const(page);
     for (uint64_t i = 0; i < (uint64_t)store->space.n_extents * EXTENT_PAGES; i++) {

@@ -45,7 +45,7 @@ static void maybe_fail(const char *function, const char *file)
 
 /* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker chooses these names. */
 #define WRAP(file, result, name, parameters, ...)                                                                      \
-    __typeof__(name) __real_##name, __wrap_##name;                                                                     \
+    typeof(name) __real_##name, __wrap_##name;                                                                         \
     result __wrap_##name parameters                                                                                    \
     {                                                                                                                  \
         maybe_fail(#name, "../src/" file);                                                                             \

@@ -13,12 +13,12 @@
 /* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker chooses these names. */
 bool __real_guard_is_enabled(void);
 bool __wrap_guard_is_enabled(void);
-__typeof__(type_in) __real_type_in, __wrap_type_in;
-__typeof__(type_out) __real_type_out, __wrap_type_out;
+typeof(type_in) __real_type_in, __wrap_type_in;
+typeof(type_out) __real_type_out, __wrap_type_out;
 
 enum { FAULTY_DATE = 1234 }; /* 2003-05-19, in days since 2000 */
 
-static _Noreturn void fail_in(const char *file)
+[[noreturn]] static void fail_in(const char *file)
 {
     rdb_assert_failed("injected", file, 1, "fault");
 }

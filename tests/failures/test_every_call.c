@@ -11,7 +11,7 @@
 
 enum { FAILURES_PER_STATEMENT = 60 };
 
-static _Thread_local uint64_t calls, failing_call; /* 0 = none fails */
+static thread_local uint64_t calls, failing_call; /* 0 = none fails */
 
 /* Counts the calls at which a failure is contained; at the others it would end the test. */
 static void maybe_fail(void)
@@ -24,7 +24,7 @@ static void maybe_fail(void)
 
 /* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker chooses these names. */
 #define WRAP(result, name, parameters, ...)                                                                            \
-    __typeof__(name) __real_##name, __wrap_##name;                                                                     \
+    typeof(name) __real_##name, __wrap_##name;                                                                         \
     result __wrap_##name parameters                                                                                    \
     {                                                                                                                  \
         maybe_fail();                                                                                                  \

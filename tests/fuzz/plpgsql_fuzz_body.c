@@ -5,7 +5,6 @@
  *
  * Canary: with RDB_FUZZ_CANARY set, a body that runs to its end is taken for a failure.
  */
-#include <stdbool.h>
 #include <string.h>
 
 #include "engine.h"

@@ -1,7 +1,6 @@
 /*
  * tests/fuzz/replay.c: the main function of a fuzzer in a build without libFuzzer. It runs each file that it is given.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

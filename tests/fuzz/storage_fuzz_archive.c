@@ -61,7 +61,7 @@ static void as_file(Ctx *cx, Str input, StrBuf *content, StrBuf *blocks)
 /* As the payload of a block it comes back, and not if one byte of the file is changed. */
 static void as_payload(Ctx *cx, Str input, StrBuf *content, StrBuf *blocks)
 {
-    static _Alignas(WalBlockHeader) uint8_t room[WAL_BLOCK_MAX];
+    static alignas(WalBlockHeader) uint8_t room[WAL_BLOCK_MAX];
     WalBlockHeader *block = (WalBlockHeader *)(void *)room;
     if (input.len == 0 || input.len > WAL_BLOCK_MAX - sizeof *block) {
         return;

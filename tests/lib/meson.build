@@ -8,7 +8,7 @@ test('lib/test_library',
 library_examples = []
 foreach example : ['people', 'columns', 'rows']
   library_examples += executable('example_' + example, '../../examples' / example + '.c',
-    include_directories: library_include, link_with: rustdb_shared, override_options: 'c_std=c99')
+    include_directories: library_include, link_with: rustdb_shared, c_args: '-std=c99')
 endforeach
 test('lib/test_package', python, args: [files('test_package.py'), meson.project_build_root(), library_examples],
   suite: 'lib', protocol: 'tap', timeout: 600)

@@ -30,7 +30,8 @@ def run(*command, **more):
 
 def header_is_clean_c_and_cpp():
     flags = ["-Wall", "-Wextra", "-Wconversion", "-Wshadow", "-pedantic-errors", "-Werror", "-fsyntax-only"]
-    for compiler, language, standards in (("gcc", "c", ("c99", "c11", "c17")), ("g++", "c++", ("c++11", "c++17", "c++20"))):
+    for compiler, language, standards in (("gcc", "c", ("c99", "c11", "c17", "c23")),
+                                          ("g++", "c++", ("c++11", "c++17", "c++20", "c++23"))):
         for standard in standards:
             run(compiler, f"-std={standard}", *flags, "-x", language, "-include", HEADER, os.devnull)
 

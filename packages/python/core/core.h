@@ -9,7 +9,6 @@
 #define Py_LIMITED_API 0x030B0000
 #define PY_SSIZE_T_CLEAN
 #include <Python.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,7 +88,7 @@ bool session_begin(Session *s);            /* begins a transaction if one is due
 
 /* ---- signals.c ---- */
 
-extern _Thread_local Session *calling; /* whose call this thread is in */
+extern thread_local Session *calling; /* whose call this thread is in */
 void signals_init(void);
 void signals_watch(Session *s);
 void signals_forget(Session *s);

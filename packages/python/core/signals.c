@@ -12,7 +12,7 @@
 
 enum { TICK_US = 50 * 1000, IDLE_TICKS_MAX = 20 };
 
-_Thread_local Session *calling;
+thread_local Session *calling;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Its holder never waits for the GIL. */
 static Session *sessions;

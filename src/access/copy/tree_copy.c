@@ -22,7 +22,7 @@ typedef struct Copying {
     BTreeEntry batch[BATCH_ENTRIES], merging[BATCH_ENTRIES];
     uint8_t payloads[BATCH_BYTES + BTREE_ENTRY_MAX];
     /* The leaf that is being copied. */
-    _Alignas(16) uint8_t page[PAGE_BYTES], changed[PAGE_BYTES];
+    alignas(16) uint8_t page[PAGE_BYTES], changed[PAGE_BYTES];
     Tid tids[NODE_COUNT_MAX]; /* the new ones; TID_NONE: the row was not copied */
 } Copying;
 

@@ -111,7 +111,7 @@ static void filter_frame(const ColumnTest *test, ColumnRows rows, uint64_t *io_w
     enum { PART = HEAP_SLOTS_MAX / 2 };
     const ColumnReader *r = test->reader;
     const unsigned width = width_to_test(test);
-    _Alignas(32) uint8_t values[PART * 16];
+    alignas(32) uint8_t values[PART * 16];
     for (uint32_t at = 0; at < rows.n; at += PART) {
         uint64_t *words = io_words + at / 64;
         const ColumnRows part = column_rows(rows.first + at, MIN(rows.n - at, PART), words);

@@ -136,7 +136,7 @@ void heap_filter_resized(const HeapPredicate *pred, const HeapColumn *column, un
                          const uint64_t *nulls, unsigned n, uint64_t *io_words)
 {
     enum { STEP_ROWS = 256 };
-    _Alignas(16) uint8_t resized[STEP_ROWS * sizeof pred->value.bytes];
+    alignas(16) uint8_t resized[STEP_ROWS * sizeof pred->value.bytes];
     for (unsigned first = 0; first < n; first += STEP_ROWS) {
         const unsigned rows = MIN(n - first, STEP_ROWS);
         heap_resize(stored, (const uint8_t *)values + (size_t)first * heap_width_bytes(stored), rows, column, resized);

@@ -7,8 +7,6 @@
 #ifndef RDB_BASE_PLANTED_H
 #define RDB_BASE_PLANTED_H
 
-#include <stdbool.h>
-
 #ifdef RDB_SLOW_CHECKS
 #include <stdlib.h>
 #include <string.h>

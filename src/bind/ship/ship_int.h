@@ -89,7 +89,7 @@ static inline bool ship_flag(Ship *s, bool value)
     do {                                                                                                               \
         const uint64_t number_ = ship_number((s), (uint64_t)(field), (max));                                           \
         if ((s)->is_taking) {                                                                                          \
-            (field) = (__typeof__(field))number_;                                                                      \
+            (field) = (typeof(field))number_;                                                                          \
         }                                                                                                              \
     } while (0)
 

@@ -47,7 +47,7 @@ static STATUS parse_value(const BuiltinRows *to, unsigned column, Str text, Heap
 {
     ValueType t = to->catalog->shapes[to->table].types[column];
     FnCtx fx = {.cx = to->cx, .arena = to->cx->arena, .facts = &session_facts_default};
-    _Alignas(16) uint8_t value[16] = {0};
+    alignas(16) uint8_t value[16] = {0};
     if (t.oid == OID_ACL_ARRAY) {
         TRY(with_numbered_admin(to->cx, &text));
     } else if (to->table == CAT_pg_authid && column == pg_authid_rolname && str_eq(text, str_from(generated_admin))) {

@@ -27,10 +27,10 @@ enum { ROOT_FORMAT = 1, ROOT_TABLE = 2, ROOT_INDEXES = 4, ROOT_DIGEST = 10, ROOT
 enum { ROOT_WORDS = 16, ROOT_INDEX_COUNT = 2, ROOT_INDEX_WORDS = 3 };
 static const char root_name[] = "catalog.root";
 static const char root_tmp[] = "catalog.root.new";
-static const char root_magic[8] = "RDBCATLG";
+[[gnu::nonstring]] static const char root_magic[8] = "RDBCATLG";
 
 typedef struct Root {
-    _Alignas(FILE_ALIGN_MAX) uint64_t words[ROOT_WORDS];
+    alignas(FILE_ALIGN_MAX) uint64_t words[ROOT_WORDS];
 } Root;
 
 static uint64_t root_sum(const Root *root)

@@ -7,7 +7,7 @@
 #include "os/thread.h"
 #include "peer/small_file.h"
 
-static const char SEALED_MAGIC[8] = "RDBNODE2";
+[[gnu::nonstring]] static const char SEALED_MAGIC[8] = "RDBNODE2";
 
 typedef struct SealedIdentity {
     char magic[8];

@@ -44,7 +44,7 @@ typedef struct RowEntry {
     struct RowEntry *next, *previous; /* in the order of insertion */
     struct RowEntry *same_hash;
     Str key;
-    _Alignas(16) unsigned char payload[]; /* zeroed at first */
+    alignas(16) unsigned char payload[]; /* zeroed at first */
 } RowEntry;
 
 typedef struct RowMap {

@@ -4,8 +4,6 @@
 #ifndef RDB_PLAN_JOIN_MEMO_H
 #define RDB_PLAN_JOIN_MEMO_H
 
-#include <stdbool.h>
-
 typedef struct PhysicalMemo {
     double values;    /* how many different ones the parameters are expected to take; 0: they hardly repeat */
     bool lasts;       /* the right side reads no other exec parameters, so the cache outlasts a restart of the loop */

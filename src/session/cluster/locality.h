@@ -5,7 +5,6 @@
 #define RDB_SESSION_CLUSTER_LOCALITY_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct Session;

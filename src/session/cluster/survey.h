@@ -6,7 +6,6 @@
 #ifndef RDB_SESSION_CLUSTER_SURVEY_H
 #define RDB_SESSION_CLUSTER_SURVEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

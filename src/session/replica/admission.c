@@ -11,7 +11,7 @@
 
 enum { POLL_US = 20 * 1000, DRAIN_POLL_US = 1000 };
 
-static _Thread_local bool is_in_series;
+static thread_local bool is_in_series;
 
 void replica_set_admission(Replica *r, Admission to)
 {

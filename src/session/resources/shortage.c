@@ -13,7 +13,7 @@ enum {
     REFUSE_US = 100 * 1000,
 };
 
-static _Thread_local bool is_governor; /* W2 */
+static thread_local bool is_governor; /* W2 */
 
 static bool has_ended(const Shortage *s, uint32_t round)
 {

@@ -8,7 +8,6 @@
 #ifndef RDB_SESSION_RESOURCES_SIZING_H
 #define RDB_SESSION_RESOURCES_SIZING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "os/machine.h"

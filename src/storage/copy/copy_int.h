@@ -30,7 +30,7 @@ struct StoreCopy {
     bool verifies;
     WalHold hold;
     uint64_t opened_in_segment;
-    _Alignas(8) char control[2 * CONTROL_SLOT_BYTES];
+    alignas(8) char control[2 * CONTROL_SLOT_BYTES];
     Lsn start;
     uint8_t *piece; /* COPY_PIECE_BYTES, aligned for direct I/O */
 

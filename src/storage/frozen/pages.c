@@ -79,7 +79,7 @@ Status page_thaw(Ctx *cx, StoreObject *o, PageId id)
 
 Status page_free_frozen(Ctx *cx, StoreOp *op, BufFrame *f)
 {
-    _Alignas(PageHeader) uint8_t blank[PAGE_BYTES];
+    alignas(PageHeader) uint8_t blank[PAGE_BYTES];
     char packed[BLANK_IMAGE_MAX];
     page_init(blank, buf_page_id(f), op->object->ref.id, ORDINAL_NONE, PAGE_BLANK, 1);
     TRY(op_give_page(cx, op, f));

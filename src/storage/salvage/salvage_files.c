@@ -63,7 +63,7 @@ static Status mend_header(Ctx *cx, Mending *m, uint64_t previous_lsn)
 {
     SegmentReader *r = &m->reader;
     const WalBlockHeader *block;
-    _Alignas(WalSegmentHeader) uint8_t header[WAL_SEGMENT_HEADER_BYTES];
+    alignas(WalSegmentHeader) uint8_t header[WAL_SEGMENT_HEADER_BYTES];
     TRY(segment_block(cx, r, WAL_SEGMENT_HEADER_BYTES, &block));
     if (block == NULL || block->start_lsn <= previous_lsn) {
         return ST_OK;

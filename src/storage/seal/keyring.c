@@ -16,8 +16,8 @@ enum { LANES = 32 };
 
 /* Threads that seal at the same time take different lanes. */
 typedef struct Lane {
-    _Alignas(CACHE_LINE_BYTES) Mutex mutex; /* RANK_LEAF */
-    Sealer *sealer;                         /* made before the first key is shown */
+    alignas(CACHE_LINE_BYTES) Mutex mutex; /* RANK_LEAF */
+    Sealer *sealer;                        /* made before the first key is shown */
 } Lane;
 
 struct Keyring {
@@ -42,7 +42,7 @@ struct Keyring {
 
 static Status ring_new(Ctx *cx, Vfs *vfs, Budget *budget, Keyring **out_ring)
 {
-    Keyring *ring = mem_alloc_aligned(budget, sizeof *ring, _Alignof(Keyring));
+    Keyring *ring = mem_alloc_aligned(budget, sizeof *ring, alignof(Keyring));
     if (ring == NULL) {
         return ctx_nomem(cx, sizeof *ring);
     }

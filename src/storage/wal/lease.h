@@ -19,7 +19,7 @@ enum { LEASES = 64 };
 
 typedef struct Leases {
     struct {
-        _Alignas(CACHE_LINE_BYTES) _Atomic uint64_t unused;
+        alignas(CACHE_LINE_BYTES) _Atomic uint64_t unused;
     } of_thread[LEASES];
 } Leases;
 

@@ -53,13 +53,13 @@ typedef struct WalOwner {
 
 typedef struct Wal {
     struct WalSlot {
-        _Alignas(CACHE_LINE_BYTES) _Atomic uint64_t start;
+        alignas(CACHE_LINE_BYTES) _Atomic uint64_t start;
         _Atomic uint64_t records; /* written by whose slot it is */
     } slots[WAL_SLOTS];
     Leases ring_leases; /* of `admitted` */
     Leases undo_leases; /* of `undo_reserved` */
     struct {
-        _Alignas(CACHE_LINE_BYTES) _Atomic uint64_t
+        alignas(CACHE_LINE_BYTES) _Atomic uint64_t
             reserved; /* end of what has been handed out; every record writes this line */
     };
 

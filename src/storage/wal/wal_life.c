@@ -15,7 +15,7 @@ size_t wal_write_bytes_max(const Wal *w)
 
 Status wal_new(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, Wal **out_wal)
 {
-    Wal *w = mem_alloc_aligned(budget, sizeof *w, _Alignof(Wal));
+    Wal *w = mem_alloc_aligned(budget, sizeof *w, alignof(Wal));
     if (w == NULL) {
         return ctx_nomem(cx, sizeof *w);
     }

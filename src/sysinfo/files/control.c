@@ -1,7 +1,6 @@
 /*
  * sysinfo/files/control.c: the pg_control_* functions, which show this node's control file and the constants of its format.
  */
-#include <stdalign.h>
 #include <stdio.h>
 
 #include "catalog/frozen_xid.h"

@@ -7,7 +7,6 @@
 #ifndef RDB_TYPES_TZ_RULE_H
 #define RDB_TYPES_TZ_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct TzRuleDate {

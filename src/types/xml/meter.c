@@ -12,7 +12,7 @@
 
 enum { CHARGE_STEP_BYTES = 4096 };
 
-static _Thread_local struct {
+static thread_local struct {
     int64_t bytes; /* allocated less freed */
     XmlMeter *watched;
     unsigned long *steps_max;

@@ -186,7 +186,7 @@ static void change_both(Rng *r, PoolEntry *pool, uint32_t end, bool adds, uint8_
 
 static void many_changes_at_once_equal_single_ones(void **state)
 {
-    static _Alignas(8) uint8_t page[PAGE_BYTES], wanted[PAGE_BYTES];
+    static alignas(8) uint8_t page[PAGE_BYTES], wanted[PAGE_BYTES];
     static PoolEntry pool[POOL];
     Rng r;
     Node n;
@@ -250,7 +250,7 @@ static void change_anywhere(uint8_t *page, Rng *r)
 
 static void garbage_is_read_and_changed_within_the_page(void **state)
 {
-    static _Alignas(8) uint8_t sound[PAGE_BYTES], page[PAGE_BYTES];
+    static alignas(8) uint8_t sound[PAGE_BYTES], page[PAGE_BYTES];
     unsigned noticed = 0;
     Rng r;
     (void)state;

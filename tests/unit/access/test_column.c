@@ -359,7 +359,7 @@ static void compare_decoded(const Fixture *f, const Range *range, bool all, cons
 
 static Status decode_range(Fixture *f, ColumnReader *reader, const Range *range, bool all, bool compares)
 {
-    _Alignas(16) uint8_t data[(HEAP_SLOTS_MAX + 2) * 16];
+    alignas(16) uint8_t data[(HEAP_SLOTS_MAX + 2) * 16];
     uint64_t nulls[HEAP_WORDS_MAX];
     HeapColumnOut out = {.data = data + reader->value_bytes, .nulls = nulls};
     memset(data, CANARY, sizeof data);

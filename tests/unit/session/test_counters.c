@@ -218,7 +218,7 @@ static void exported_snapshots_wrap_round(void **state)
 
 static void a_shared_page_takes_no_value_after_its_last_number(void **state)
 {
-    _Alignas(64) uint8_t page[PAGE_BYTES] = {0};
+    alignas(64) uint8_t page[PAGE_BYTES] = {0};
     uint8_t first[PIECE_INIT_BYTES + 1] = {1}, last[PIECE_ADD_BYTES + 1] = {0};
     Str found;
     (void)state;

@@ -31,7 +31,7 @@ static PageId store_with_page(Fixture *f, ObjectRef *out_ref)
 /* A second call undoes the first. */
 static void spoil(Fixture *f, PageId id)
 {
-    _Alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
+    alignas(FILE_ALIGN_MAX) uint8_t page[PAGE_BYTES];
     OK(f, file_read(f->store->data, page, sizeof page, page_number(id) * PAGE_BYTES, &f->err));
     page[SPOILT_AT] ^= 1;
     OK(f, file_write(f->store->data, page, sizeof page, page_number(id) * PAGE_BYTES, &f->err));

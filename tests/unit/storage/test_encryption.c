@@ -84,7 +84,7 @@ static void a_changed_page_with_a_good_checksum_is_corrupted(void **state)
 {
     const size_t places[] = {offsetof(PageHeader, flags), 100, PAGE_BODY_END, PAGE_BODY_END + SEAL_TAG_BYTES};
     Fixture *f = *state;
-    _Alignas(8) uint8_t page[PAGE_BYTES];
+    alignas(8) uint8_t page[PAGE_BYTES];
     PageId id;
     MasterKeys *keys = use_master_key(f);
     (void)fill_store(f, &id);
@@ -105,7 +105,7 @@ static void a_changed_page_with_a_good_checksum_is_corrupted(void **state)
 static void each_write_has_its_own_nonce(void **state)
 {
     Fixture *f = *state;
-    _Alignas(8) uint8_t pages[3][PAGE_BYTES];
+    alignas(8) uint8_t pages[3][PAGE_BYTES];
     MasterKeys *keys = use_master_key(f);
     open_store(f, true);
     for (unsigned i = 0; i < 3; i++) {
@@ -123,7 +123,7 @@ static void each_write_has_its_own_nonce(void **state)
 static void a_clear_page_is_refused_once_encryption_is_on(void **state)
 {
     Fixture *f = *state;
-    _Alignas(8) uint8_t clear[PAGE_BYTES];
+    alignas(8) uint8_t clear[PAGE_BYTES];
     PageId id;
     (void)fill_store(f, &id);
     transfer_page(f, id, clear, false);
@@ -144,7 +144,7 @@ static void a_clear_page_is_refused_once_encryption_is_on(void **state)
 static void a_changed_or_clear_block_is_never_the_end_of_the_log(void **state)
 {
     Fixture *f = *state;
-    _Alignas(8) uint8_t original[WAL_BLOCK_ALIGN], bytes[WAL_BLOCK_ALIGN];
+    alignas(8) uint8_t original[WAL_BLOCK_ALIGN], bytes[WAL_BLOCK_ALIGN];
     WalBlockHeader *block = (WalBlockHeader *)(void *)bytes;
     char path[WAL_PATH_BYTES];
     MasterKeys *keys = use_master_key(f);
@@ -154,7 +154,7 @@ static void a_changed_or_clear_block_is_never_the_end_of_the_log(void **state)
     const WalPlace end = wal_place(f->store->wal);
     wal_segment_path(end.segment, path);
     transfer(f, path, end.offset - sizeof bytes, original, sizeof bytes, false);
-    _Alignas(8) uint8_t clear[WAL_BLOCK_ALIGN];
+    alignas(8) uint8_t clear[WAL_BLOCK_ALIGN];
     memcpy(clear, original, WAL_BLOCK_HEADER_BYTES);
     memcpy(bytes, original, sizeof bytes);
     OK(f, wal_block_open(block, store_keyring(f->store), clear + WAL_BLOCK_HEADER_BYTES, &f->err));
@@ -207,7 +207,7 @@ static Status find_marker_in_saved_page(void *arg, const char *name)
 static void a_damaged_page_is_kept_sealed_and_stays_unreadable(void **state)
 {
     Fixture *f = *state;
-    _Alignas(8) uint8_t page[PAGE_BYTES];
+    alignas(8) uint8_t page[PAGE_BYTES];
     PageId id;
     (void)fill_store(f, &id);
     transfer_page(f, id, page, false);
@@ -284,7 +284,7 @@ typedef struct Tearing {
     Fixture *fixture;
     PageId id;
     unsigned reads;
-    _Alignas(8) uint8_t page[PAGE_BYTES];
+    alignas(8) uint8_t page[PAGE_BYTES];
 } Tearing;
 
 static void tear_the_first_read(void *arg)

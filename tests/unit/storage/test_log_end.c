@@ -167,7 +167,7 @@ static PageId one_page(Fixture *f, ObjectRef *out_ref)
 static void a_page_newer_than_the_log_never_becomes_valid(void **state)
 {
     Fixture *f = *state;
-    _Alignas(8) uint8_t page[PAGE_BYTES];
+    alignas(8) uint8_t page[PAGE_BYTES];
     ObjectRef ref;
     BufFrame *frame;
     File *data;

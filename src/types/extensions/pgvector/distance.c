@@ -4,7 +4,6 @@
 #include "types/extensions/pgvector/distance.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { PARTIAL_SUMS = 32 };

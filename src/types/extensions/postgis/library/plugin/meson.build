@@ -1,6 +1,5 @@
 # rustdb-spatial.so, which the engine loads on first use, and its worker rustdb-geos. Their targets are in the top file,
 # beside the program's.
-add_languages('cpp', native: false)
 spatial_worker_sources = files('channel.cc', 'worker_main.cc')
 spatial_plugin_exports = meson.current_source_dir() / 'exports.map'
 spatial_plugin_sources = files('channel.cc', 'dispatch.cc', 'meter.cc', 'plugin.cc', 'redirect.cc', 'transformations.cc',
