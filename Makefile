@@ -76,8 +76,7 @@ O0_SETUP := -Doptimization=0 -Dc_args=-g1 $(FAST_LINK)
 RELEASES := d39cd759 ba6d4697 3061e359 2bcce3b2
 LAST_RELEASE := $(firstword $(RELEASES))
 # $(call build_release,COMMIT,DIR,SETUP). The script caches whole builds.
-# The releases were written for compilers with which {0} clears a whole union.
-build_release = CCACHE_DISABLE=1 CC='gcc -fzero-init-padding-bits=unions' JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/build_release.sh $(1) $(2) -Ddebug=false -Dc_args=-w $(3)
+build_release = CCACHE_DISABLE=1 JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/build_release.sh $(1) $(2) -Ddebug=false -Dc_args=-w $(3)
 OLD_NODE_SETUP := -Doptimization=0 -Dslow_checks=enabled $(FAST_LINK)
 
 # Long targets are made of steps, which `make release-check` records one by one.

@@ -21,8 +21,12 @@ shift 2
 source=$dir/source
 jobs=${JOBS:-$(nproc)}
 
+# Releases up to 0.5 expect {0} to clear a whole union. From version 15 on, gcc does that only on request.
+clearing="${CC:-cc} -fzero-init-padding-bits=unions"
+! $clearing -fsyntax-only -xc /dev/null 2>/dev/null || export CC="$clearing"
+
 key=$commit-$({
-    printf '%s\n' "$*" "${CFLAGS-}" "${CPPFLAGS-}" "${LDFLAGS-}" "$(uname -m)"
+    printf '%s\n' "$*" "${CC-}" "${CFLAGS-}" "${CPPFLAGS-}" "${LDFLAGS-}" "$(uname -m)"
     cat /etc/os-release || true
     ${CC:-cc} --version
 } 2>/dev/null | sha256sum | cut -c 1-16)

@@ -32,6 +32,8 @@ libzstd-dev libnghttp2-dev libwslay-dev
 libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
 libcurl4-openssl-dev libgeos-dev libproj-dev tzdata
 '
+# The build needs GCC 16. Where that is not the default, and apt does not offer it either, clang 22 takes its place.
+[ "$(cc -dumpversion 2>/dev/null | cut -d . -f 1)" -ge 16 ] 2>/dev/null || build_packages="$build_packages g++-16|clang-22"
 [ -e /usr/share/zoneinfo/US/Eastern ] || build_packages="$build_packages tzdata-legacy|"
 # The build does without these, so only root is asked for them.
 [ "$(id -u)" -ne 0 ] || build_packages="$build_packages liburing-dev"
@@ -95,7 +97,8 @@ console) wanted="$build_packages $console_packages" ;;
 plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 dist) wanted="$build_packages $dist_packages" ;;
-cross) wanted="$build_packages $dist_packages gcc-aarch64-linux-gnu g++-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user" ;;
+cross) wanted="$build_packages $dist_packages gcc-aarch64-linux-gnu g++-aarch64-linux-gnu libc6-dev-arm64-cross
+    g++-16-aarch64-linux-gnu|clang-22 qemu-user" ;;
 test) wanted="$build_packages $deb_packages $dist_packages $test_packages" ;;
 oracle) wanted="$build_packages $oracle_packages" ;;
 docs) wanted=mkdocs ;;

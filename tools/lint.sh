@@ -101,7 +101,7 @@ tidy() {
     [ -z "${CHECKED_AT-}" ] || batch=$(($# / 100 + 1))
     printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
     printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n "$batch" \
-        clang-tidy-22 --quiet "--checks=$checks" -p "$generated" 2>&1 |
+        "$(command -v clang-tidy-22 || echo clang-tidy)" --quiet "--checks=$checks" -p "$generated" 2>&1 |
         { grep -v ' generated\.$' || true; }
     return "${PIPESTATUS[1]}"
 }

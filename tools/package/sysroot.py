@@ -63,11 +63,19 @@ def unpack(packages: list[pathlib.Path], root: pathlib.Path) -> None:
         link.symlink_to(os.path.relpath(inside, link.parent))
 
 
+def compilers() -> tuple[list[str], list[str]]:
+    """Those for C and C++. Without a cross compiler of GCC 16, clang uses the linker and libraries of the older one."""
+    if shutil.which(f"{TRIPLET}-g++-16"):
+        return [f"{TRIPLET}-gcc-16"], [f"{TRIPLET}-g++-16"]
+    return ["clang-22", f"--target={TRIPLET}"], ["clang++-22", f"--target={TRIPLET}"]
+
+
 def cross_file(root: pathlib.Path) -> str:
+    c, cpp = compilers()
     sections: dict[str, dict[str, object]] = {
         "binaries": {
-            "c": [*(["ccache"] if shutil.which("ccache") else []), f"{TRIPLET}-gcc", f"--sysroot={root}"],
-            "cpp": [f"{TRIPLET}-g++", f"--sysroot={root}"],
+            "c": [*(["ccache"] if shutil.which("ccache") else []), *c, f"--sysroot={root}"],
+            "cpp": [*cpp, f"--sysroot={root}"],
             **{tool: f"{TRIPLET}-{tool}" for tool in ("ar", "ld", "objcopy", "strip")},
             "pkgconfig": "pkg-config",
             "exe_wrapper": ["qemu-aarch64", "-cpu", EMULATED_CPU, "-L", str(root)],
