@@ -464,7 +464,7 @@ def new_tables_are_followed_and_one_is_copied_again():
     assert x.is_equal("table job")
     ddl = "alter table tenant rename to client; alter table kind add created timestamptz default now()"
     x.there.query(ddl)
-    assert "renamed" in x.run("start", ok=False)[-1]["error"]
+    assert "renamed" in x.run("verify", ok=False)[-1]["error"]
     x.here().query(ddl)
     x.run("finish")
     assert x.is_equal("table kind") and x.traces() == []

@@ -125,7 +125,13 @@ STATUS attribute_retype(Ctx *cx, CatView *v, Oid rel, int16_t attnum, const Valu
     }
     memcpy(now, row.values, v->catalog->columns[CAT_pg_attribute].n * sizeof *now);
     put_type(t, now);
-    return cat_update(cx, v, CAT_pg_attribute, &row, now);
+    st = cat_update(cx, v, CAT_pg_attribute, &row, now);
+    if (st != ST_OK) {
+        return st;
+    }
+    /* As in PostgreSQL, the row's xmin changes even if the type stays. That tells `rustdb migrate` of a USING clause. */
+    return cat_renew(cx, v, CAT_pg_attribute, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key),
+                     pg_attribute_attlen);
 }
 
 STATUS attribute_add(Ctx *cx, CatView *v, Oid rel, int16_t attnum, Str name, const ValueType *t, bool not_null,

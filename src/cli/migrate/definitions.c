@@ -8,11 +8,10 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/definitions.h"
 #include "types/extensions/extension.h"
 
 typedef struct Definitions {
@@ -21,58 +20,8 @@ typedef struct Definitions {
     Script reworded;                         /* the temporary server's dump, and the entries that it has refused */
     Script reworded_target;                  /* the same for the target's entries; empty until it is needed */
     Script source_in_order, target_in_order; /* of creation */
+    Script baseline;
 } Definitions;
-
-/*
- * Returns the part of an entry's name that identifies it. For the privileges on a function, that excludes the last OUT
- * parameters, because a function of a built-in extension may have some that it lacks in PostgreSQL.
- */
-static Str identity_of(const Entry *e)
-{
-    Str name = str_from(e->object);
-    if (!text_begins(e->object, "ACL ") || name.p[name.len - 1] != ')') {
-        return name;
-    }
-    name.len--;
-    for (size_t at = name.len; at-- > 0;) {
-        if (name.p[at] != ',' && name.p[at] != '(') {
-            continue;
-        }
-        if (!text_begins(name.p + at, name.p[at] == ',' ? ", OUT " : "(OUT ")) {
-            break;
-        }
-        name.len = at + (name.p[at] == '(');
-    }
-    return name;
-}
-
-static int by_object(const void *a, const void *b)
-{
-    return str_cmp(identity_of(a), identity_of(b));
-}
-
-static int by_text(const void *a, const void *b)
-{
-    const int order = by_object(a, b);
-    return order != 0 ? order : strcmp(((const Entry *)a)->sql, ((const Entry *)b)->sql);
-}
-
-static void sort_entries(Script *script)
-{
-    if (script->n > 0) {
-        qsort(script->v, script->n, sizeof(Entry), by_text);
-    }
-}
-
-static const Entry *find(const Script *sorted, const Entry *e, int (*order)(const void *, const void *))
-{
-    return sorted->n > 0 ? bsearch(e, sorted->v, sorted->n, sizeof *e, order) : NULL;
-}
-
-static Status append(Migration *m, Script *io_script, Entry e)
-{
-    return VEC_PUSH(io_script, e) ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
-}
 
 /* ---- reading ---- */
 
@@ -148,25 +97,29 @@ static Status ignore_shut_out(Migration *m, const Script *other, Script *io_scri
     return own->sql != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
 }
 
-/* What the migration itself has changed for its duration is no difference. */
-static Status read_both(Migration *m, Definitions *d)
+Status definitions_read(Migration *m, Script *io_source, Script *io_target)
 {
     ClientRows there, here, triggers, ignored;
-    d->source.budget = d->target.budget = d->differing.budget = d->reworded.budget = &m->budget;
-    d->reworded_target.budget = d->source_in_order.budget = d->target_in_order.budget = &m->budget;
     TRY(publication_changed_statements(&m->source, m->name, &there));
     TRY(publication_changed_statements(&m->target, m->back_name, &here));
     TRY(replica_triggers_statements(m, &triggers));
     TRY(ASK(&m->target, &ignored, "SELECT unnest(%L::text[] || %L::text[] || %L::text[])", rows_text(&there, 0, 0),
             rows_text(&here, 0, 0), rows_text(&triggers, 0, 0)));
     rows_sort(&ignored);
-    TRY(read_side(m, &m->source, &ignored, &d->source));
-    TRY(read_side(m, &m->target, &ignored, &d->target));
+    TRY(read_side(m, &m->source, &ignored, io_source));
+    TRY(read_side(m, &m->target, &ignored, io_target));
     if (is_postgres_18(&m->source)) {
-        ignore_unneeded_stemmers(&d->source, &d->target);
+        ignore_unneeded_stemmers(io_source, io_target);
     }
-    TRY(ignore_shut_out(m, &d->target, &d->source));
-    return ignore_shut_out(m, &d->source, &d->target);
+    TRY(ignore_shut_out(m, io_target, io_source));
+    return ignore_shut_out(m, io_source, io_target);
+}
+
+static Status read_both(Migration *m, Definitions *d)
+{
+    const Script empty = {.budget = &m->budget};
+    *d = (Definitions){empty, empty, empty, empty, empty, empty, empty, empty};
+    return definitions_read(m, &d->source, &d->target);
 }
 
 static void definitions_done(Definitions *d)
@@ -178,6 +131,7 @@ static void definitions_done(Definitions *d)
     VEC_DONE(&d->reworded_target);
     VEC_DONE(&d->source_in_order);
     VEC_DONE(&d->target_in_order);
+    VEC_DONE(&d->baseline);
 }
 
 /* ---- what is missing ---- */
@@ -190,9 +144,10 @@ static void definitions_done(Definitions *d)
 static bool is_wanted(const Migration *m, const Script *received, const Entry *e, const char *outcome, bool repeats)
 {
     if (outcome != NULL && outcome[0] == '\0' && m->stage == STAGE_STARTING) {
-        return find(received, e, e->is_global || !text_begins(e->sql, "CREATE ") ? by_text : by_object) == NULL;
+        return e->is_global || !text_begins(e->sql, "CREATE ") ? !script_has_text(received, e)
+                                                               : script_find(received, e) == NULL;
     }
-    return find(received, e, by_object) == NULL && !is_accepted(m, e->object) &&
+    return script_find(received, e) == NULL && !is_accepted(m, e->object) &&
            ((repeats && !is_right_on_omitted(e)) || outcome == NULL || outcome[0] == '\0') &&
            !(e->is_global && (m->is_back || text_begins(e->object, "SETTING default_transaction_read_only ")));
 }
@@ -205,7 +160,7 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
     TRY(read_both(m, d));
     TRY(ASK(&m->target, &stored, "SELECT object, min(concat(outcome)) FROM rustdb_migrate.entries GROUP BY 1"));
     rows_sort(&stored);
-    sort_entries(received);
+    script_sort(received);
     for (size_t i = 0; i < sent->n; i++) {
         Entry e = sent->v[i];
         const char *const *row = rows_find(&stored, e.object);
@@ -214,7 +169,32 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
              text_begins(e.object, "TRIGGER "))) {
             e.phase = PHASE_CONSISTENT;
         }
-        TRY(is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats) ? append(m, io_script, e) : ST_OK);
+        TRY(is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats) ? script_append(m, io_script, e) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/*
+ * A new unique index may hold only after changes that the receiver has yet to apply, such as the deletion of duplicates.
+ * So it waits for them, unless its table is copied anew, or an interrupted step has copied it and left the index to do.
+ * A comment follows its object.
+ */
+static Status postpone_unique_indexes(Migration *m, Script *io_script)
+{
+    Tables current;
+    ClientRows begun;
+    TRY(tables_to_move(m, TABLE_CURRENT, &current));
+    TRY(ASK(&m->target, &begun, "SELECT object FROM rustdb_migrate.entries WHERE outcome IS NULL AND phase = %s",
+            arena_printf(&m->arena, "%d", PHASE_AFTER_ROWS)));
+    rows_sort(&begun);
+    tables_sort(&current);
+    for (Entry *e = io_script->v; e < io_script->v + io_script->n; e++) {
+        const char *table = entry_constrained_table(m, e);
+        TRY(table != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+        const bool waits = tables_find(&current, table) != NULL && rows_find(&begun, e->object) == NULL;
+        if (e->phase == PHASE_AFTER_ROWS && (waits || text_begins(e->object, "COMMENT "))) {
+            e->phase = PHASE_CONSISTENT;
+        }
     }
     return ST_OK;
 }
@@ -233,20 +213,22 @@ static Status refuse_renamed(Migration *m)
         const char *oid = arena_strndup(&m->arena, t->version, strcspn(t->version, " "));
         if (m->is_back ? t->is_followed : oid != NULL && rows_find(&copied, oid) != NULL) {
             (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the table %s has been renamed", t->name);
-            err_hint(&m->err, "Rename it in the %s too.", receiver_of(m)->address->role);
+            err_hint(&m->err, "Run start again, or rename it in the %s too.", receiver_of(m)->address->role);
             return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
         }
     }
     return ST_OK;
 }
 
-Status definitions_missing(Migration *m, bool repeats, Script *io_script)
+Status definitions_missing(Migration *m, bool is_start, Script *io_script)
 {
     Definitions d = {0};
-    TRY(refuse_renamed(m));
-    const Status st = list_missing(m, &d, repeats, io_script);
+    TRY(is_start ? ST_OK : refuse_renamed(m));
+    const Status st = list_missing(m, &d, is_start || m->is_back, io_script);
     definitions_done(&d);
-    return st;
+    TRY(st);
+    TRY(m->stage > STAGE_STARTING ? postpone_unique_indexes(m, io_script) : ST_OK);
+    return baseline_add(m, io_script);
 }
 
 /* ---- the target's wording of the source's entries ---- */
@@ -273,7 +255,7 @@ static Status load_and_dump(Migration *m, const Script *script, const Address *a
     TRY(endpoint_open(c, address, (EndpointKind){.is_target = true}, &m->err));
     for (const Entry *e = script->v; e < script->v + script->n; e++) {
         const Status st = !e->is_global || !text_begins(e->object, "SETTING ") ? RUN(c, "%s", e->sql) : ST_OK;
-        TRY(st != ST_OK && error_is_refusal(&m->err) ? append(m, io_reworded, *e) : st);
+        TRY(st != ST_OK && error_is_refusal(&m->err) ? script_append(m, io_reworded, *e) : st);
         err_clear(&m->err);
         arena_reset(&c->arena);
         report_advance(m->report, 1);
@@ -292,60 +274,24 @@ static Status reword(Migration *m, const Script *script, Script *io_reworded)
     endpoint_close(&session);
     conninfo_done(&address.info);
     trial_stop(&trial);
-    sort_entries(io_reworded);
+    script_sort(io_reworded);
     return st;
 }
 
 /* ---- comparing ---- */
 
-static const Entry *find_first(const Script *sorted, const Entry *object)
-{
-    const Entry *e = find(sorted, object, by_object);
-    while (e != NULL && e > sorted->v && by_object(e - 1, object) == 0) {
-        e--;
-    }
-    return e;
-}
-
-/* The statements of all entries of the object. NULL: no memory. */
-static const char *text_of(Migration *m, const Script *sorted, const Entry *object)
-{
-    const char *text = "";
-    const Entry *e = find_first(sorted, object);
-    for (; e != NULL && e < sorted->v + sorted->n && by_object(e, object) == 0; e++) {
-        text = sql_format(&m->arena, "%s%s", text, e->sql);
-    }
-    return text;
-}
-
 static Status name_lost_clauses(Migration *m, const Script *source, const Script *target, const Entry *object)
 {
-    const Entry whole = {.object = object->object, .sql = text_of(m, source, object)};
-    const char *reworded = text_of(m, target, object);
+    const Entry whole = {.object = object->object, .sql = script_text(m, source, object)};
+    const char *reworded = script_text(m, target, object);
     return whole.sql != NULL && reworded != NULL ? wording_compare(m, &whole, reworded)
                                                  : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
-}
-
-/* Do both have the same entries for the object? Several objects may share its name. */
-static bool agree(const Script *x, const Script *y, const Entry *object)
-{
-    const Script *const sides[] = {x, y};
-    for (unsigned i = 0; i < ARRAY_LEN(sides); i++) {
-        const Script *s = sides[i];
-        const Entry *e = find_first(s, object);
-        for (; e != NULL && e < s->v + s->n && by_object(e, object) == 0; e++) {
-            if (find(sides[1 - i], e, by_text) == NULL) {
-                return false;
-            }
-        }
-    }
-    return true;
 }
 
 /* Rewording cannot excuse what is missing: the target might drop it in silence. */
 static bool may_be_wording(const Migration *m, const Definitions *d, const Entry *e)
 {
-    return !e->is_global && !is_accepted(m, e->object) && find(&d->target, e, by_object) != NULL;
+    return !e->is_global && !is_accepted(m, e->object) && script_find(&d->target, e) != NULL;
 }
 
 /* *out_digest stands for the differences that may be of wording; 0: there are none. */
@@ -354,13 +300,27 @@ static Status list_differing(Migration *m, Definitions *d, uint64_t *out_digest)
     *out_digest = 0;
     for (size_t i = 0; i < d->source.n + d->target.n; i++) {
         const Entry *e = i < d->source.n ? &d->source.v[i] : &d->target.v[i - d->source.n];
-        if (find(i < d->source.n ? &d->target : &d->source, e, by_text) == NULL) {
-            TRY(append(m, &d->differing, *e));
+        if (!script_has_text(i < d->source.n ? &d->target : &d->source, e)) {
+            TRY(script_append(m, &d->differing, *e));
             *out_digest += may_be_wording(m, d, e) ? XXH3_64bits_withSeed(e->sql, strlen(e->sql), i < d->source.n) : 0;
         }
     }
-    sort_entries(&d->differing);
+    script_sort(&d->differing);
     return ST_OK;
+}
+
+/* Returns the first line, without the comma that only tells that another column follows. */
+static Str line_at(const char *text)
+{
+    Str line = str_trim((Str){text, strcspn(text, "\n")});
+    line.len -= line.len > 0 && line.p[line.len - 1] == ',';
+    return line;
+}
+
+static const char *next_line(const char *text)
+{
+    text += strcspn(text, "\n");
+    return text + (*text != '\0');
 }
 
 /* The first line in which two texts differ. A setting's value may be a secret. */
@@ -374,8 +334,9 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
     for (size_t i = 0; there->sql[i] != '\0' && there->sql[i] == here->sql[i]; i++) {
         line = there->sql[i] == '\n' || (there->is_global && there->sql[i] == ';') ? i + 1 : line;
     }
-    const Str x = str_trim((Str){there->sql + line, strcspn(there->sql + line, "\n")});
-    const Str y = str_trim((Str){here->sql + line, strcspn(here->sql + line, "\n")});
+    const bool differ_in_comma = str_eq(line_at(there->sql + line), line_at(here->sql + line));
+    const Str x = line_at(differ_in_comma ? next_line(there->sql + line) : there->sql + line);
+    const Str y = line_at(differ_in_comma ? next_line(here->sql + line) : here->sql + line);
     return arena_printf(&m->arena, "it differs: the source has `%.*s`, and the target `%.*s`",
                         (int)utf8_clip(x.p, x.len, BYTES_SHOWN), x.p, (int)utf8_clip(y.p, y.len, BYTES_SHOWN), y.p);
 }
@@ -394,10 +355,22 @@ static Status is_tolerated(Migration *m, const char *object, const Entry *there,
     return ST_OK;
 }
 
+static const char *advice_for(Migration *m, const Definitions *d, const Entry *e)
+{
+    const Script *sent = m->is_back ? &d->target : &d->source, *received = m->is_back ? &d->source : &d->target;
+    if (is_outdated(m, &d->baseline, sent, received, e)) {
+        return sql_format(&m->arena, "It has been %s in the %s. Run start again to follow that, or give --accept.",
+                          script_find(sent, e) != NULL ? "changed" : "dropped or renamed", sender_of(m)->address->role);
+    }
+    return script_find(received, e) == NULL && !(m->is_back && e->is_global)
+               ? "Run start again to create it, or give --accept."
+               : "Make it the same on both sides, or give --accept.";
+}
+
 static Status name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
 {
     bool tolerates = false;
-    const Entry *there = find(&d->source, e, by_object), *here = find(&d->target, e, by_object);
+    const Entry *there = script_find(&d->source, e), *here = script_find(&d->target, e);
     if (here == NULL && is_right_on_omitted(e)) {
         report_finding(m->report, SEVERITY_NOTE, e->object, "it is left out, because RustDB lacks the function", NULL);
         return ST_OK;
@@ -407,24 +380,21 @@ static Status name_difference(Migration *m, const Definitions *d, const Entry *e
         report_finding(m->report, tolerates ? SEVERITY_WARNING : of_globals, e->object, describe(m, there, here), NULL);
         return ST_OK;
     }
-    report_difference(m, e->object, describe(m, there, here),
-                      (m->is_back ? there == NULL && !e->is_global : here == NULL)
-                          ? "Run start again to create it, or give --accept."
-                          : "Make it the same on both sides, or give --accept.");
+    report_difference(m, e->object, describe(m, there, here), advice_for(m, d, e));
     return ST_OK;
 }
 
 /* Does the object differ only in its wording? The source's entries have been reworded. */
 static Status is_only_reworded(Migration *m, Definitions *d, const Entry *e, bool *out_is)
 {
-    *out_is = agree(&d->reworded, &d->target, e);
-    if (*out_is || !m->is_back || find(&d->reworded, e, by_object) == NULL) {
+    *out_is = scripts_agree(&d->reworded, &d->target, e);
+    if (*out_is || !m->is_back || script_find(&d->reworded, e) == NULL) {
         return ST_OK;
     }
     if (d->reworded_target.n == 0) {
         TRY(reword(m, &d->target_in_order, &d->reworded_target));
     }
-    *out_is = agree(&d->reworded, &d->reworded_target, e);
+    *out_is = scripts_agree(&d->reworded, &d->reworded_target, e);
     return ST_OK;
 }
 
@@ -435,13 +405,14 @@ static Status compare(Migration *m, Definitions *d, Severity of_globals)
     ClientRows known;
     TRY(read_both(m, d));
     for (size_t i = 0; i < d->source.n; i++) {
-        TRY(append(m, &d->source_in_order, d->source.v[i]));
+        TRY(script_append(m, &d->source_in_order, d->source.v[i]));
     }
     for (size_t i = 0; i < d->target.n; i++) {
-        TRY(append(m, &d->target_in_order, d->target.v[i]));
+        TRY(script_append(m, &d->target_in_order, d->target.v[i]));
     }
-    sort_entries(&d->source);
-    sort_entries(&d->target);
+    script_sort(&d->source);
+    script_sort(&d->target);
+    TRY(baseline_read(m, &d->baseline));
     TRY(list_differing(m, d, &digest));
     const char *text = arena_printf(&m->arena, "%" PRIx64, digest);
     TRY(ASK(&m->target, &known, "SELECT FROM rustdb_migrate.state WHERE equal_scripts = %L", text));
@@ -452,7 +423,7 @@ static Status compare(Migration *m, Definitions *d, Severity of_globals)
     for (size_t i = 0; i < d->differing.n; i++) {
         const Entry *e = &d->differing.v[i];
         const bool may_be = may_be_wording(m, d, e);
-        if (i > 0 && by_object(e - 1, e) == 0) {
+        if (i > 0 && entries_share_object(e - 1, e)) {
             continue;
         }
         bool is_wording = may_be;
@@ -483,14 +454,14 @@ static Status check_kept(Migration *m, Script *io_script, Script *io_kept)
 {
     const Address trial = m->to; /* pg_dump would take m->to for an address of the user's */
     TRY(script_of_pg_dump(m, &trial, &(ClientRows){0}, io_kept));
-    sort_entries(io_script);
-    sort_entries(io_kept);
+    script_sort(io_script);
+    script_sort(io_kept);
     for (size_t i = 0; i < io_script->n; i++) {
         const Entry *e = &io_script->v[i];
-        if (e->is_global || is_accepted(m, e->object) || (i > 0 && by_object(e - 1, e) == 0)) {
+        if (e->is_global || is_accepted(m, e->object) || (i > 0 && entries_share_object(e - 1, e))) {
             continue;
         }
-        if (find(io_kept, e, by_object) != NULL) {
+        if (script_find(io_kept, e) != NULL) {
             TRY(name_lost_clauses(m, io_script, io_kept, e));
         } else if (!is_right_on_omitted(e)) {
             report_difference(m, e->object, "RustDB accepts it, but does not keep it",

@@ -10,7 +10,7 @@ static Status await_quiet_and_followed(Migration *m, Writes *io_writes)
 {
     Tables due;
     do {
-        TRY(m->is_back ? way_back_extend(m) : follow_tables(m, TABLES_DUE | TABLE_ABSENT));
+        TRY(m->is_back ? way_back_extend(m, false) : follow_tables(m, TABLES_DUE | TABLE_ABSENT));
         TRY(m->has_way_back && !m->is_back ? way_back_prepare(m) : ST_OK);
         TRY(writes_await_quiet(m, io_writes));
         TRY(tables_to_move(m, TABLES_DUE, &due));

@@ -7,7 +7,8 @@
 
 enum { FAILURES_TOLERATED = 1 }; /* a connection may have broken once */
 
-#define COPY_AGAIN_HINT "If a table refuses a change, define it alike on both sides and name it in start --copy-again."
+#define COPY_AGAIN_HINT                                                                                                \
+    "After a schema change, run start again. If a table still refuses a change, name it in start --copy-again."
 
 Status follow_pause(Migration *m, const char *lsn)
 {

@@ -36,7 +36,7 @@ const Command migrate_command = {
     .summary = "Moves a database from PostgreSQL to RustDB while it is in use.",
     .more = "  check   lists what would be refused or would differ; it changes nothing, and needs no target\n"
             "  start   copies roles, settings, schema and rows, and returns once the target follows the source\n"
-            "          run again, it creates and follows what is new\n"
+            "          run again, it follows the schema changes of the side that is in use\n"
             "  status  shows the lag, and the definitions that differ\n"
             "  verify  compares definitions, rights, settings and all rows, while applications write\n"
             "  finish  waits until the source is quiet, verifies, and ends the migration\n"

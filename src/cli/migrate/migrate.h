@@ -175,7 +175,7 @@ static inline Endpoint *receiver_of(Migration *m)
 STATUS migrate_check(Migration *m);
 /*
  * Runs or resumes the step `start`: creates the target if necessary, copies schema, rows and sequences, and waits until
- * the receiver has caught up. On the way back it brings the target's new objects to the source.
+ * the receiver has caught up. A later run gives the receiver the sender's new and changed definitions.
  */
 STATUS migrate_start(Migration *m);
 /*
@@ -360,6 +360,11 @@ static inline bool is_postgres_18(const Endpoint *c)
  * left out. The texts of the entries that these functions append are in the arenas of `m` and `c`.
  */
 STATUS script_read(Migration *m, FILE *in, const ClientRows *ignored, Script *io_script);
+/*
+ * Returns where `words` first stand in a statement of pg_dump, outside of quotes, or NULL. pg_dump quotes every name
+ * that has a capital letter.
+ */
+const char *find_keywords(Str sql, const char *words);
 /* Appends the entries of the SQL dump at `path` to the script. */
 STATUS script_of_file(Migration *m, const char *path, Script *io_script);
 /* Runs pg_dump --schema-only on `address` and appends its entries, without the statements in `ignored`. */
@@ -390,9 +395,9 @@ STATUS pg_dump_prepare(Migration *m);
 
 /*
  * Appends the sender's entries that the receiver lacks and that are not accepted, in the order of their creation.
- * Without `repeats`, an object that the migration has created before is left out.
+ * Only `start` and the way back create an object a second time. Other steps fail if a table has been renamed.
  */
-STATUS definitions_missing(Migration *m, bool repeats, Script *io_script);
+STATUS definitions_missing(Migration *m, bool is_start, Script *io_script);
 /* Gives a finding for each object that differs. Roles and settings have the severity `of_globals`. */
 STATUS definitions_compare(Migration *m, Severity of_globals);
 /*
@@ -404,6 +409,20 @@ STATUS definitions_check_kept(Migration *m, Script *io_script);
 STATUS wording_compare(Migration *m, const Entry *e, const char *reworded);
 /* Warns if the target sorts texts or runs code otherwise than the source. */
 STATUS target_compare(Migration *m);
+
+/* ---- baseline.c, outdated.c: schema changes of the sender ---- */
+
+/* Records the sender's entries, so that later steps can tell what it has changed. */
+STATUS baseline_store(Migration *m, const Endpoint *sender, const Script *sent);
+/* Records the target's entries for the way back. */
+STATUS baseline_begin_way_back(Migration *m);
+/*
+ * Drops the receiver's objects that the sender has changed or dropped, and all that depends on them (M12). Routines and
+ * owners are changed in place if possible. Accepted objects stay as they are.
+ */
+STATUS outdated_drop(Migration *m);
+/* Creates those objects again that only the receiver had, and that outdated_drop has dropped. Warns of those that fail. */
+STATUS outdated_restore_own(Migration *m);
 
 /* ---- load.c ---- */
 
@@ -478,6 +497,12 @@ STATUS tables_list(Endpoint *c, const char *publication, Tables *out_tables);
  * is accepted or belongs to an extension.
  */
 STATUS tables_to_move(Migration *m, unsigned states, Tables *out_tables);
+/* Sorts the tables by their quoted names. */
+void tables_sort(Tables *io_tables);
+/* Returns the table with this quoted name, or NULL. The tables must be sorted by tables_sort. */
+const SourceTable *tables_find(const Tables *sorted, const char *name);
+/* Records that the receiver has the rows of this version of the table, unless the record has changed since the listing. */
+STATUS table_confirm_version(Migration *m, const SourceTable *t);
 /*
  * Lists the quoted names of the target's tables that hold the rows of the table `name`: itself, or its leaf partitions.
  * Fails if there is none.
@@ -488,7 +513,7 @@ const char *table_copy_options(const Migration *m, Arena *arena);
 /* Begins a COPY TO of t->stored or t->compared. */
 STATUS table_read(const Migration *m, Endpoint *c, const SourceTable *t, const char *columns, bool is_sender);
 
-/* ---- start.c, way_back.c ---- */
+/* ---- start.c, way_back.c, way_back_tables.c ---- */
 
 /*
  * Creates the source's new objects in the target, and copies and follows the tables in one of `states`. Does nothing if
@@ -510,8 +535,14 @@ STATUS way_back_require(Migration *m);
 STATUS way_back_refuse_code(Migration *m);
 /* Gives a finding for such code if the open way back applies changes as a superuser. */
 STATUS way_back_report_code(Migration *m);
-/* Creates the target's new objects in the source, and follows its new tables. */
-STATUS way_back_extend(Migration *m);
+/* Makes the source apply changes as a superuser if a table's owner could not, and warns of rows that it cannot find. */
+STATUS way_back_adapt_to_tables(Migration *m);
+/* Ends the worker of the source's subscription. PostgreSQL starts another if the subscription is enabled. */
+STATUS way_back_end_worker(Migration *m);
+/* Records the versions of these tables of the target, whose rows the source has or is about to copy. */
+STATUS way_back_note_versions(Migration *m, const Tables *tables);
+/* Creates the objects that the source lacks, and has it copy and follow the target's new and altered tables. */
+STATUS way_back_extend(Migration *m, bool is_start);
 /* Waits up to limit_us until all that has been committed in the target by now is visible in the source. */
 STATUS way_back_await(Migration *m, int64_t limit_us, bool *out_has_arrived);
 /* Gives findings for the changes that have not gone back after a short wait, and for those that never will. */

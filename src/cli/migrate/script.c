@@ -80,8 +80,7 @@ static Phase phase_of(Str type, Str sql, Phase previous)
     return previous == PHASE_CONSISTENT && !str_eq(type, STR_LIT("COMMENT")) ? PHASE_AFTER_ROWS : previous;
 }
 
-/* Finds `words` in the statement, outside of quotes. pg_dump quotes every name that has a capital letter. */
-static const char *find_keywords(Str sql, const char *words)
+const char *find_keywords(Str sql, const char *words)
 {
     for (char quote = '\0'; sql.len > 0;) {
         if (quote == '\0' && begins(sql, words)) {

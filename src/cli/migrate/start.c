@@ -34,17 +34,19 @@ static Status check_target(Migration *m)
 }
 
 /* Stores the entries of a new migration, or those that the target lacks by now. */
-static Status record(Migration *m, bool repeats, Script *script)
+static Status record(Migration *m, bool is_start, Script *script)
 {
     const bool is_new = m->stage == STAGE_NONE;
-    TRY(is_new ? script_of_database(m, &m->source, &(ClientRows){0}, script) : definitions_missing(m, repeats, script));
+    TRY(is_new ? script_of_database(m, &m->source, &(ClientRows){0}, script)
+               : definitions_missing(m, is_start, script));
     for (size_t i = 0; m->stage == STAGE_STARTED && i < script->n; i++) {
-        report_finding(m->report, SEVERITY_NOTE, script->v[i].object, "it is new, and is created in the target", NULL);
+        report_finding(m->report, SEVERITY_NOTE, script->v[i].object, "it is created in the target", NULL);
     }
     TRY(RUN(&m->target, "BEGIN"));
     TRY(is_new ? state_create(m) : ST_OK);
     TRY(entries_store(m, script));
-    return RUN(&m->target, "COMMIT");
+    TRY(RUN(&m->target, "COMMIT"));
+    return is_new ? baseline_store(m, &m->source, script) : ST_OK;
 }
 
 static Status check_stage(Migration *m)
@@ -178,7 +180,11 @@ Status follow_tables(Migration *m, unsigned states)
             "SELECT FROM rustdb_migrate.entries WHERE outcome IS NULL"
             " UNION ALL SELECT FROM pg_subscription WHERE subname = %L AND NOT subenabled",
             m->name));
-    return due.n + unfinished.n > 0 ? extend(m, states, false) : ST_OK;
+    const Status st = due.n + unfinished.n > 0 ? extend(m, states, false) : ST_OK;
+    if (st != ST_OK && m->err.hint == NULL && error_is_refusal(&m->err)) {
+        err_hint(&m->err, "If the source's schema has changed, run start again first.");
+    }
+    return st;
 }
 
 static Status forget_copies(Migration *m)
@@ -198,6 +204,7 @@ static Status start_or_resume(Migration *m)
 {
     TRY(check_stage(m));
     TRY(forget_copies(m));
+    TRY(m->stage != STAGE_NONE ? outdated_drop(m) : ST_OK);
     TRY(extend(m, TABLE_NEW | TABLE_ALTERED, true));
     if (m->stage == STAGE_STARTED) {
         return ST_OK;
@@ -209,14 +216,22 @@ static Status start_or_resume(Migration *m)
     return state_store(m, STAGE_STARTED);
 }
 
+static Status resume_way_back(Migration *m)
+{
+    TRY(way_back_require(m));
+    TRY(way_back_open(m));
+    TRY(outdated_drop(m));
+    return way_back_extend(m, true);
+}
+
 Status migrate_start(Migration *m)
 {
     TRY(open_source(m));
     TRY(open_or_create_target(m));
     TRY(state_lock(m, false));
     TRY(state_read(m));
-    TRY(m->is_back ? way_back_require(m) : ST_OK);
-    TRY(m->is_back ? way_back_extend(m) : start_or_resume(m));
+    TRY(m->is_back ? resume_way_back(m) : start_or_resume(m));
+    TRY(outdated_restore_own(m));
     TRY(copy_rest(m, TABLE_JOBS));
     TRY(sequences_copy(m));
     return follow_catch_up(m);

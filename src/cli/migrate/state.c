@@ -151,7 +151,11 @@ static Status complete_record(Migration *m)
                " CREATE TABLE IF NOT EXISTS rustdb_migrate.accepted (object text); ALTER TABLE rustdb_migrate.copied"
                " ADD IF NOT EXISTS version text; UPDATE rustdb_migrate.copied SET version = substring(sql FROM '^--"
                " version ([0-9 ]+)') FROM rustdb_migrate.entries WHERE version IS NULL AND object = 'TABLE ' ||"
-               " array_to_string(parse_ident(name), '.')");
+               " array_to_string(parse_ident(name), '.');"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.copied_back (name text PRIMARY KEY, version text);"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.own_objects (n int PRIMARY KEY, receiver text, object text,"
+               " sql text); CREATE TABLE IF NOT EXISTS rustdb_migrate.baseline (sender text, object text, sql text);"
+               " ALTER TABLE rustdb_migrate.baseline REPLICA IDENTITY FULL");
 }
 
 /*
@@ -179,8 +183,9 @@ Status state_read(Migration *m)
     ClientRows rows;
     TRY(ASK(
         &m->target, &rows,
-        "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL, to_regclass('rustdb_migrate.accepted') IS NOT NULL"));
-    const bool is_complete = rows_true(&rows, 0, 1);
+        "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL, to_regclass('rustdb_migrate.accepted') IS NOT NULL,"
+        " to_regclass('rustdb_migrate.baseline') IS NOT NULL"));
+    const bool has_accepted = rows_true(&rows, 0, 1), has_baseline = rows_true(&rows, 0, 2);
     m->stage = STAGE_NONE;
     if (!rows_true(&rows, 0, 0)) {
         return ST_OK;
@@ -197,7 +202,8 @@ Status state_read(Migration *m)
     if (m->source.client != NULL && strcmp(rows_text(&rows, 0, 0), identity) != 0) {
         return err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
     }
-    TRY(is_complete ? ST_OK : upgrade_record(m));
+    TRY(has_accepted ? ST_OK : upgrade_record(m));
+    TRY(has_baseline ? ST_OK : complete_record(m));
     return accepted_read(m);
 }
 

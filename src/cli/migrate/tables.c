@@ -1,16 +1,36 @@
 /*
  * cli/migrate/tables.c: the tables that hold rows (see migrate.h).
  */
+#include <stdlib.h>
+
 #include "cli/migrate/migrate.h"
+
+/*
+ * The version of a table changes with all DDL that can change its rows without replicating them. ALTER COLUMN ... USING,
+ * a column that is dropped and added, tables that swap names, and an enum's label that is given to another value all do
+ * that, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
+ * The row of its type shows that it has had another name, under which its changes may have reached another table.
+ */
+static const char VERSIONS[] =
+    "SELECT attrelid, sum(a.xmin::text::int8) || '/' || min(t.xmin::text) FROM pg_attribute a"
+    " JOIN pg_type t ON typrelid = attrelid GROUP BY 1";
+
+/* The second part of a version: the labels and attributes of the types in the table's columns, at any depth. */
+static const char TYPE_VERSIONS[] =
+    "WITH RECURSIVE parts (whole, part) AS (SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid ="
+    " c.oid WHERE reltype <> 0 AND atttypid >= 16384 UNION ALL SELECT objid, refobjid FROM pg_depend WHERE classid ="
+    " 'pg_type'::regclass AND refclassid = classid), used (relation, type) AS (SELECT oid, part FROM pg_class JOIN"
+    " parts ON whole = reltype WHERE relkind = 'r' UNION SELECT relation, part FROM used JOIN parts ON whole = type)"
+    " SELECT relation, '/' || sum(writer::text::int8) FROM used JOIN (SELECT enumtypid, xmin FROM pg_enum UNION ALL"
+    " SELECT reltype, a.xmin FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid) w (type, writer) USING (type)"
+    " GROUP BY 1";
 
 /*
  * An extension creates its tables with their rows, but for those that it has marked as its users'.
  * Before version 18 no generated column is published, so a key that has one identifies no row.
  * A virtual one never is, and PostgreSQL refuses to update a published table that has one under REPLICA IDENTITY FULL.
+ * The version of a table of the target includes its primary key, by which PostgreSQL finds the rows of pending changes.
  * The planner evaluates the functions in the expressions of indexes and statistics (M8).
- * ALTER COLUMN ... USING, a column that is dropped and added, and tables that swap names all change rows without
- * replicating them, and may leave the dump as it was. So the version is made of the table's rows in the catalog.
- * The row of its type shows that it has had another name, under which its changes may have reached another table.
  */
 static const char TABLES[] =
     " identities AS (SELECT indrelid, t.relreplident = 'i' AS is_chosen, indisvalid AND indimmediate AND NOT EXISTS"
@@ -36,9 +56,11 @@ static const char TABLES[] =
     " (SELECT attrelid FROM pg_attribute WHERE attgenerated = 'v')), c.oid IN (SELECT prrelid FROM"
     " pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid, given WHERE pubname = publication), relreplident"
     " <> 'f' AND i.is_usable IS NOT TRUE, x.id IS NOT NULL, c.oid IN (TABLE with_code), ARRAY[nspname, relname],"
-    " c.oid || ' ' || v.version, a.sorted"
+    " concat(c.oid, ' ', v.version, y.version, (SELECT '/' || k.columns::text FROM keys k, given"
+    " WHERE k.indrelid = c.oid AND is_target)), a.sorted"
     " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN configured x ON"
     " x.id = c.oid LEFT JOIN identities i ON i.indrelid = c.oid LEFT JOIN versions v ON v.id = c.oid LEFT JOIN"
+    " type_versions y ON y.id = c.oid LEFT JOIN"
     " columns a ON attrelid = c.oid WHERE relkind = 'r' AND relpersistence <> 't' AND nspname NOT IN ('pg_catalog',"
     " 'information_schema', 'rustdb_migrate') AND (x.id IS NOT NULL OR c.oid NOT IN (SELECT objid FROM pg_depend"
     " WHERE classid = 'pg_class'::regclass AND deptype = 'e')) ORDER BY 7 DESC, 1";
@@ -46,12 +68,10 @@ static const char TABLES[] =
 Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
 {
     ClientRows rows;
-    TRY(ASK(c, &rows, "WITH given (publication) AS (SELECT %L::name), versions (id, version) AS (%s),%s", publication,
-            c->address->postgres_version != 0
-                ? "SELECT 0::oid, 0"
-                : "SELECT attrelid, sum(a.xmin::text::int8) || '/' || min(t.xmin::text) FROM pg_attribute a"
-                  " JOIN pg_type t ON typrelid = attrelid GROUP BY 1",
-            TABLES));
+    TRY(ASK(c, &rows,
+            "WITH given (publication, is_target) AS (SELECT %L::name, %s), versions (id, version) AS (%s),"
+            " type_versions (id, version) AS (%s),%s",
+            publication, c->is_target ? "true" : "false", VERSIONS, TYPE_VERSIONS, TABLES));
     SourceTable *tables = ARENA_ARRAY(&c->arena, SourceTable, rows.n + 1);
     TRY(tables != NULL ? ST_OK : err_set(c->err, ST_OUT_OF_MEMORY, NULL));
     for (size_t i = 0; i < rows.n; i++) {
@@ -75,19 +95,35 @@ Status tables_list(Endpoint *c, const char *publication, Tables *out_tables)
     return ST_OK;
 }
 
-/* For each table of the receiver: its key, whether it is subscribed to, and the version that has been copied. */
+/* For each table of the receiver: its key, and whether it is subscribed to. */
 static Status list_received(Migration *m, ClientRows *out_rows)
 {
-    TRY(ASK(
-        receiver_of(m), out_rows,
-        "SELECT ARRAY[nspname, relname], c.oid IN (SELECT srrelid FROM pg_subscription_rel JOIN pg_subscription s"
-        " ON s.oid = srsubid WHERE subname = %L), version FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
-        " LEFT JOIN (%s) k (id, version) ON id = c.oid WHERE relkind = 'r'",
-        m->is_back ? m->back_name : m->name,
-        m->is_back ? "SELECT 0::oid, ''"
-                   : "SELECT to_regclass(name)::oid, concat(version) FROM rustdb_migrate.copied"));
+    TRY(ASK(receiver_of(m), out_rows,
+            "SELECT ARRAY[nspname, relname], c.oid IN (SELECT srrelid FROM pg_subscription_rel JOIN pg_subscription s"
+            " ON s.oid = srsubid WHERE subname = %L) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
+            " WHERE relkind = 'r'",
+            m->is_back ? m->back_name : m->name));
     rows_sort(out_rows);
     return ST_OK;
+}
+
+static const char *record_of_copies(const Migration *m)
+{
+    return m->is_back ? "rustdb_migrate.copied_back" : "rustdb_migrate.copied";
+}
+
+/* For each table that has been copied: its quoted name, and its version at that time. */
+static Status list_copied(Migration *m, ClientRows *out_rows)
+{
+    TRY(ASK(&m->target, out_rows, "SELECT name, concat(version) FROM %s", record_of_copies(m)));
+    rows_sort(out_rows);
+    return ST_OK;
+}
+
+Status table_confirm_version(Migration *m, const SourceTable *t)
+{
+    return RUN(&m->target, "UPDATE %s SET version = %L WHERE name = %L AND concat(version) = %L", record_of_copies(m),
+               t->version, t->name, t->copied_version);
 }
 
 /* Releases up to 0.4 have recorded a version without the part for the table's type. */
@@ -96,28 +132,30 @@ static bool has_version(const SourceTable *t, const char *copied)
     return strcmp(copied, t->version) == 0 || str_eq(str_from(copied), (Str){t->version, strcspn(t->version, "/")});
 }
 
-static TableState state_of(const Migration *m, const SourceTable *t, const char *const *received)
+/* Releases up to 0.5 have recorded no version on the way back. */
+static TableState state_of(const Migration *m, const SourceTable *t, bool is_subscribed)
 {
     const bool follows = m->is_back || !m->is_offline;
     if (follows ? !t->can_be_followed : t->is_of_extension) {
         return TABLE_COPIED_LAST;
     }
-    if ((follows && (!t->is_followed || received[1][0] != 't')) || (!m->is_back && received[2] == NULL)) {
+    if ((follows && (!t->is_followed || !is_subscribed)) || (!m->is_back && t->copied_version == NULL)) {
         return TABLE_NEW;
     }
-    return m->is_back || has_version(t, received[2]) ? TABLE_CURRENT : TABLE_ALTERED;
+    return t->copied_version == NULL || has_version(t, t->copied_version) ? TABLE_CURRENT : TABLE_ALTERED;
 }
 
 Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
 {
-    ClientRows received;
+    ClientRows received, copied;
     size_t n = 0;
     TRY(tables_list(sender_of(m), m->is_back ? m->back_name : m->name, out_tables));
     TRY(list_received(m, &received));
+    TRY(list_copied(m, &copied));
     for (SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
-        const char *const *row = rows_find(&received, t->key);
-        t->state = row != NULL ? state_of(m, t, row) : TABLE_ABSENT;
-        t->copied_version = row != NULL ? row[2] : NULL;
+        const char *const *row = rows_find(&received, t->key), *const *copy = rows_find(&copied, t->name);
+        t->copied_version = copy != NULL ? copy[1] : NULL;
+        t->state = row != NULL ? state_of(m, t, row[1][0] == 't') : TABLE_ABSENT;
         cron_adapt_table(t);
         if ((t->state & states) != 0 &&
             (row != NULL || !(t->is_of_extension || is_accepted(m, sql_format(&m->arena, "TABLE %s", t->label))))) {
@@ -126,6 +164,21 @@ Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
     }
     out_tables->n = n;
     return ST_OK;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(((const SourceTable *)a)->name, ((const SourceTable *)b)->name);
+}
+
+void tables_sort(Tables *io_tables)
+{
+    qsort(io_tables->v, io_tables->n, sizeof *io_tables->v, by_name);
+}
+
+const SourceTable *tables_find(const Tables *sorted, const char *name)
+{
+    return bsearch(&(SourceTable){.name = name}, sorted->v, sorted->n, sizeof *sorted->v, by_name);
 }
 
 Status tables_named(Migration *m, const char *name, ClientRows *out_names)

@@ -323,11 +323,7 @@ Status verify_data(Migration *m, bool is_final)
     jobs_close(&jobs);
     TRY(st);
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        if (t->state == TABLE_ALTERED && !t->differs) {
-            TRY(RUN(&m->target,
-                    "UPDATE rustdb_migrate.copied SET version = %L WHERE name = %L AND concat(version) = %L",
-                    t->version, t->name, t->copied_version));
-        }
+        TRY(t->state == TABLE_ALTERED && !t->differs ? table_confirm_version(m, t) : ST_OK);
     }
     TRY(is_in_use ? ST_OK : large_objects_compare(m, false));
     TRY(is_switching(m) ? ST_OK : sequences_compare(m, is_final));

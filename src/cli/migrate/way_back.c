@@ -118,6 +118,12 @@ static Status warn_of_unfindable_rows(Migration *m)
     return ST_OK;
 }
 
+Status way_back_adapt_to_tables(Migration *m)
+{
+    TRY(choose_applying_role(m, m->back_name));
+    return warn_of_unfindable_rows(m);
+}
+
 /* PostgreSQL would write the target's password into its log and into pg_stat_statements. */
 static Status subscribe_source(Migration *m, const char *name, const char *address)
 {
@@ -165,6 +171,8 @@ Status way_back_prepare(Migration *m)
     TRY(replica_triggers_warn(m));
     TRY(warn_of_unfindable_rows(m));
     TRY(publication_create(&m->target, name, &tables));
+    TRY(way_back_note_versions(m, &tables));
+    TRY(baseline_begin_way_back(m));
     TRY(drop_subscription(&m->source, name));
     const Status st = subscribe_source(m, name, address);
     if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
@@ -239,7 +247,7 @@ Status way_back_report_backlog(Migration *m, Severity severity)
     if (!has_arrived) {
         report_finding(m->report, severity, sql_format(&m->arena, "SUBSCRIPTION %s", m->back_name),
                        "the source has not applied all changes of the target",
-                       "If it is stuck, the source's log has the cause.");
+                       "After a schema change, run start again. Otherwise the source's log has the cause.");
     }
     TRY(tables_to_move(m, TABLE_NEW | TABLE_ABSENT, &tables));
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
@@ -248,132 +256,4 @@ Status way_back_report_backlog(Migration *m, Severity severity)
                        severity == SEVERITY_ERROR ? "Run start again to follow it." : NULL);
     }
     return ST_OK;
-}
-
-/* ---- new objects and tables ---- */
-
-/* Foreign keys hold once the new tables are copied, and then the other tables have reached the positions of the copies. */
-static Status create_missing(Migration *m, const Script *script, Phase phase)
-{
-    for (size_t i = 0, n_run = 0; i < script->n; i++) {
-        const Entry *e = &script->v[i];
-        if (e->phase != phase) {
-            continue;
-        }
-        if (phase == PHASE_CONSISTENT && n_run++ == 0) {
-            TRY(follow_catch_up(m));
-            TRY(follow_catch_up(m));
-        }
-        report_finding(m->report, SEVERITY_NOTE, e->object, "it is new, and is created in the source", NULL);
-        const char *sql = NULL;
-        TRY(entry_without_default_rights(&m->source, e->object, e->sql, &sql));
-        TRY(endpoint_run_politely(
-            &m->source, sql_format(&m->arena, "SET LOCAL search_path = ''; SET LOCAL timezone TO DEFAULT; %s", sql)));
-    }
-    return ST_OK;
-}
-
-static Status refresh_subscription(Migration *m)
-{
-    return DEFINE(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
-}
-
-/*
- * Afterwards the table is new and empty. A running worker would go on applying the changes that it has been sent for the
- * table, so it is ended. The lock waits for its transaction.
- */
-static Status forget_table(Migration *m, const char *name)
-{
-    ClientRows published;
-    TRY(ASK(&m->target, &published,
-            "SELECT FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid"
-            " WHERE pubname = %L AND prrelid = %L::regclass",
-            m->back_name, name));
-    TRY(published.n > 0 ? RUN(&m->target, "ALTER PUBLICATION %I DROP TABLE ONLY %s", m->back_name, name) : ST_OK);
-    TRY(refresh_subscription(m));
-    return RUN(&m->source,
-               "SELECT pg_terminate_backend(pid) FROM pg_stat_subscription WHERE subname = %L AND relid IS NULL;"
-               " LOCK ONLY %s IN SHARE MODE; SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s",
-               m->back_name, name, name);
-}
-
-/* PostgreSQL drops the slot of a table's copy before it records the end. After a crash between, it retries for ever. */
-static Status forget_broken_copies(Migration *m)
-{
-    ClientRows slots, tables;
-    TRY(ASK(&m->source, &tables,
-            "SELECT format('pg_%%s_sync_%%s_', srsubid, srrelid), srrelid::regclass FROM pg_subscription_rel"
-            " JOIN pg_subscription s ON s.oid = srsubid WHERE subname = %L AND srsubstate = 'f'",
-            m->back_name));
-    TRY(ASK(&m->target, &slots, "SELECT rtrim(slot_name, '0123456789') FROM pg_replication_slots"));
-    rows_sort(&slots);
-    for (size_t i = 0; i < tables.n; i++) {
-        if (rows_find(&slots, rows_text(&tables, i, 0)) == NULL) {
-            TRY(way_back_refuse_code(m));
-            TRY(forget_table(m, rows_text(&tables, i, 1)));
-        }
-    }
-    return ST_OK;
-}
-
-/* PostgreSQL copies a new table itself, and keeps the rows that it has. It would not copy one that replaces another. */
-static Status prepare_new_table(Migration *m, const char *name)
-{
-    ClientRows some, subscribed;
-    TRY(ASK(&m->source, &some, "SELECT FROM ONLY %s LIMIT 1", name));
-    if (some.n > 0) {
-        (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", name);
-        err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
-        return ST_OBJECT_IN_USE;
-    }
-    TRY(ASK(&m->source, &subscribed, "SELECT FROM pg_subscription_rel WHERE srrelid = %L::regclass", name));
-    return subscribed.n > 0 ? forget_table(m, name) : ST_OK;
-}
-
-/* M11. The tables that are followed already may need a replica identity, which must not wait for the source. */
-static Status follow_new_tables(Migration *m)
-{
-    Tables tables;
-    TRY(tables_to_move(m, TABLE_CURRENT, &tables));
-    TRY(publication_create(&m->target, m->back_name, &tables));
-    TRY(tables_to_move(m, TABLE_NEW, &tables));
-    if (tables.n == 0) {
-        return ST_OK;
-    }
-    TRY(way_back_refuse_code(m));
-    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        TRY(prepare_new_table(m, t->name));
-    }
-    TRY(follow_catch_up(m));
-    TRY(publication_create(&m->target, m->back_name, &tables));
-    TRY(choose_applying_role(m, m->back_name));
-    TRY(warn_of_unfindable_rows(m));
-    return refresh_subscription(m);
-}
-
-static Status extend(Migration *m, Script *io_script)
-{
-    TRY(definitions_missing(m, true, io_script));
-    TRY(io_script->n + m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
-    TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
-    TRY(mappings_copy_options(m));
-    TRY(create_missing(m, io_script, PHASE_AFTER_ROWS));
-    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
-        ClientRows names;
-        TRY(tables_named(m, m->given->copy_again.v[i], &names));
-        for (size_t k = 0; k < names.n; k++) {
-            TRY(forget_table(m, rows_text(&names, k, 0)));
-        }
-    }
-    TRY(forget_broken_copies(m));
-    TRY(follow_new_tables(m));
-    return create_missing(m, io_script, PHASE_CONSISTENT);
-}
-
-Status way_back_extend(Migration *m)
-{
-    Script script = {.budget = &m->budget};
-    const Status st = extend(m, &script);
-    VEC_DONE(&script);
-    return st;
 }

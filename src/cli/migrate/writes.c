@@ -6,7 +6,6 @@
  * In RustDB, and where a query would run a plain role's code (M8), the sum is over the texts of the rows.
  */
 #include <inttypes.h>
-#include <stdlib.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -73,11 +72,6 @@ static Status read_versions(Migration *m, const Tables *tables, StrBuf *out)
     return append_versions(m, &versions, out);
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(((const SourceTable *)a)->name, ((const SourceTable *)b)->name);
-}
-
 /* A transaction that is not open any more at the first query shows in what is read after it. */
 static Status look(Migration *m, Writes *out)
 {
@@ -93,7 +87,7 @@ static Status look(Migration *m, Writes *out)
     (void)snprintf(out->open, sizeof out->open, "%s", rows_text(&open, 0, 0));
     if (open.n == 0) {
         TRY(tables_list(sender_of(m), m->is_back ? m->back_name : m->name, &tables));
-        qsort(tables.v, tables.n, sizeof *tables.v, by_name);
+        tables_sort(&tables);
         TRY(read_versions(m, &tables, &out->versions));
     }
     TRY(follow_catch_up(m));

@@ -1,0 +1,201 @@
+/*
+ * cli/migrate/way_back_tables.c: brings the target's new objects, and its new and altered tables, to the source.
+ *
+ * PostgreSQL copies a table itself when the table joins its subscription. So a table that must be copied again leaves
+ * the publication and the subscription, is emptied, and joins them as a new one.
+ */
+#include "cli/migrate/migrate.h"
+
+/* ---- objects ---- */
+
+/* Foreign keys hold once the new tables are copied, and then the other tables have reached the positions of the copies. */
+static Status create_missing(Migration *m, const Script *script, Phase phase)
+{
+    for (size_t i = 0, n_run = 0; i < script->n; i++) {
+        const Entry *e = &script->v[i];
+        if (e->phase != phase) {
+            continue;
+        }
+        if (phase == PHASE_CONSISTENT && n_run++ == 0) {
+            TRY(follow_catch_up(m));
+            TRY(follow_catch_up(m));
+        }
+        report_finding(m->report, SEVERITY_NOTE, e->object, "it is created in the source", NULL);
+        const char *sql = NULL;
+        TRY(entry_without_default_rights(&m->source, e->object, e->sql, &sql));
+        TRY(endpoint_run_politely(
+            &m->source, sql_format(&m->arena, "SET LOCAL search_path = ''; SET LOCAL timezone TO DEFAULT; %s", sql)));
+    }
+    return ST_OK;
+}
+
+/* ---- tables that leave the publication ---- */
+
+static Status unpublish(Migration *m, const char *name)
+{
+    ClientRows published;
+    TRY(ASK(&m->target, &published,
+            "SELECT FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid"
+            " WHERE pubname = %L AND prrelid = %L::regclass",
+            m->back_name, name));
+    return published.n > 0 ? RUN(&m->target, "ALTER PUBLICATION %I DROP TABLE ONLY %s", m->back_name, name) : ST_OK;
+}
+
+/* The record shows that the source's rows are only a copy, which may be deleted. */
+static Status copy_again(Migration *m, const char *name)
+{
+    TRY(RUN(&m->target, "INSERT INTO rustdb_migrate.copied_back VALUES (%L, '') ON CONFLICT DO NOTHING", name));
+    return unpublish(m, name);
+}
+
+static Status unpublish_named(Migration *m)
+{
+    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
+        ClientRows names;
+        TRY(tables_named(m, m->given->copy_again.v[i], &names));
+        for (size_t k = 0; k < names.n; k++) {
+            TRY(copy_again(m, rows_text(&names, k, 0)));
+        }
+    }
+    return ST_OK;
+}
+
+/* PostgreSQL drops the slot of a table's copy before it records the end. After a crash between, it retries for ever. */
+static Status unpublish_broken_copies(Migration *m)
+{
+    ClientRows slots, tables;
+    TRY(ASK(&m->source, &tables,
+            "SELECT format('pg_%%s_sync_%%s_', srsubid, srrelid), srrelid::regclass FROM pg_subscription_rel"
+            " JOIN pg_subscription s ON s.oid = srsubid WHERE subname = %L AND srsubstate = 'f'",
+            m->back_name));
+    TRY(ASK(&m->target, &slots, "SELECT rtrim(slot_name, '0123456789') FROM pg_replication_slots"));
+    rows_sort(&slots);
+    for (size_t i = 0; i < tables.n; i++) {
+        TRY(rows_find(&slots, rows_text(&tables, i, 0)) == NULL ? copy_again(m, rows_text(&tables, i, 1)) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* A new table is in the publication if the source has dropped it and created it again. */
+static Status unpublish_altered(Migration *m)
+{
+    Tables tables;
+    TRY(tables_to_move(m, TABLE_NEW | TABLE_ALTERED, &tables));
+    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
+        TRY(t->is_followed ? unpublish(m, t->name) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status refresh_subscription(Migration *m)
+{
+    return DEFINE(&m->source, "ALTER SUBSCRIPTION %I REFRESH PUBLICATION", m->back_name);
+}
+
+Status way_back_end_worker(Migration *m)
+{
+    return RUN(&m->source,
+               "SELECT pg_terminate_backend(pid) FROM pg_stat_subscription WHERE subname = %L AND relid IS NULL",
+               m->back_name);
+}
+
+/* PostgreSQL's copy keeps the rows that a table has. The lock waits for the transaction of a worker that has been ended. */
+static Status empty_table(Migration *m, const SourceTable *t)
+{
+    ClientRows some;
+    TRY(ASK(&m->source, &some, "LOCK ONLY %s IN SHARE MODE; SELECT FROM ONLY %s LIMIT 1", t->name, t->name));
+    if (some.n > 0 && t->copied_version == NULL) {
+        (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", t->name);
+        err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
+        return ST_OBJECT_IN_USE;
+    }
+    return some.n > 0 ? RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", t->name)
+                      : ST_OK;
+}
+
+/*
+ * Leaves the tables that are to be copied empty, and outside of the publication and the subscription. A running worker
+ * would go on applying the changes that it has been sent for such a table, so it is ended.
+ */
+static Status prepare_copies(Migration *m)
+{
+    Tables tables;
+    bool has_been_followed = false;
+    TRY(unpublish_named(m));
+    TRY(unpublish_broken_copies(m));
+    TRY(unpublish_altered(m));
+    TRY(tables_to_move(m, TABLE_NEW, &tables));
+    if (tables.n == 0) {
+        return ST_OK;
+    }
+    TRY(way_back_refuse_code(m));
+    TRY(refresh_subscription(m));
+    for (size_t i = 0; i < tables.n; i++) {
+        has_been_followed |= tables.v[i].copied_version != NULL;
+    }
+    TRY(has_been_followed ? way_back_end_worker(m) : ST_OK);
+    for (size_t i = 0; i < tables.n; i++) {
+        TRY(empty_table(m, &tables.v[i]));
+    }
+    return ST_OK;
+}
+
+/* ---- tables that join it ---- */
+
+Status way_back_note_versions(Migration *m, const Tables *tables)
+{
+    for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
+        if (t->copied_version == NULL || strcmp(t->copied_version, t->version) != 0) {
+            TRY(RUN(&m->target,
+                    "INSERT INTO rustdb_migrate.copied_back VALUES (%L, %L)"
+                    " ON CONFLICT (name) DO UPDATE SET version = excluded.version",
+                    t->name, t->version));
+        }
+    }
+    return ST_OK;
+}
+
+/* The tables that are followed already may need a replica identity, which must not wait for the source. */
+static Status keep_following(Migration *m)
+{
+    Tables tables;
+    TRY(tables_to_move(m, TABLE_CURRENT, &tables));
+    TRY(publication_create(&m->target, m->back_name, &tables));
+    return way_back_note_versions(m, &tables);
+}
+
+/* M11 */
+static Status follow_new_tables(Migration *m)
+{
+    Tables tables;
+    TRY(tables_to_move(m, TABLE_NEW, &tables));
+    if (tables.n == 0) {
+        return ST_OK;
+    }
+    TRY(follow_catch_up(m));
+    TRY(way_back_note_versions(m, &tables));
+    TRY(publication_create(&m->target, m->back_name, &tables));
+    TRY(way_back_adapt_to_tables(m));
+    return refresh_subscription(m);
+}
+
+static Status extend(Migration *m, bool is_start, Script *io_script)
+{
+    TRY(definitions_missing(m, is_start, io_script));
+    TRY(io_script->n + m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
+    TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
+    TRY(mappings_copy_options(m));
+    TRY(keep_following(m));
+    TRY(prepare_copies(m));
+    TRY(create_missing(m, io_script, PHASE_AFTER_ROWS));
+    TRY(follow_new_tables(m));
+    return create_missing(m, io_script, PHASE_CONSISTENT);
+}
+
+Status way_back_extend(Migration *m, bool is_start)
+{
+    Script script = {.budget = &m->budget};
+    const Status st = extend(m, is_start, &script);
+    VEC_DONE(&script);
+    return st;
+}
