@@ -70,7 +70,8 @@ echo "librustdb ${version%%.*} rustdb (>= $version)" >DEBIAN/shlibs
 find usr lib -type f | LC_ALL=C sort | xargs md5sum >DEBIAN/md5sums
 
 printf 'Source: rustdb\n\nPackage: rustdb\nArchitecture: any\n' >"$work/debian/control"
-libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/rustdb" "$root/$lib/librustdb.so.$version" \
+# Debian's libraries come first. A compiler from elsewhere has a libstdc++ of its own, which the package must not need.
+libraries=$(cd "$work" && dpkg-shlibdeps -O "-l/$lib" "$root/usr/bin/rustdb" "$root/$lib/librustdb.so.$version" \
     "$root/usr/lib/rustdb/rustdb-raft.so" "$root/usr/lib/rustdb/rustdb-spatial.so" "$root/usr/lib/rustdb/rustdb-geos")
 built_using=$(dpkg-query -W -f '${source:Package} (= ${source:Version}), ' libxxhash-dev proj-data \
     "$(pkg-config --exists libllhttp && echo libllhttp-dev || echo node-llhttp)")

@@ -194,9 +194,8 @@ Transformation *transformations::find(const char *from, const char *to)
 
 Transformation *transformations::create(const char *from, const char *to, char *out_message)
 try {
-    auto t = std::make_unique<Transformation>();
-    t->from = from;
-    t->to = to;
+    /* Assigning the strings would need a newer libstdc++ than Debian 12 has. */
+    auto t = std::make_unique<Transformation>(from, to);
     const char *problem = set_up(*t);
     if (problem == nullptr && !t->names_file) {
         return t.release();
