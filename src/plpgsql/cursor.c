@@ -93,7 +93,7 @@ static Status loop_over(PlRun *run, const PlStmt *st, Portal *cursor)
         TRY(frame_fetch_next(run->frame, cursor, &next));
         TRY(pl_check_names(run));
         if (next.chunk == NULL) {
-            TRY(found ? ST_OK : pl_assign_row(run, st->targets, &row));
+            TRY(found ? ST_OK : pl_assign_no_row(run, st->targets, &row));
             break;
         }
         found = true;
@@ -166,9 +166,10 @@ Status pl_exec_fetch(PlRun *run, const PlStmt *st)
         return ST_OK;
     }
     TRY(pl_row_of_columns(run, portal_columns(cursor), st->targets, &row));
-    if (fetched.chunk != NULL) {
-        pl_row_read(&row, fetched.chunk, fetched.at);
+    if (fetched.chunk == NULL) {
+        return pl_assign_no_row(run, st->targets, &row);
     }
+    pl_row_read(&row, fetched.chunk, fetched.at);
     for (uint32_t i = 0; i < row.n; i++) { /* a cast may run a function that closes the cursor */
         TRY(pl_keep(run, &row.types[i], &row.values[i]));
     }

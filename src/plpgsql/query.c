@@ -241,7 +241,8 @@ static Status run_prepared(PlRun *run, const PlStmt *st, const PlPrepared *prepa
     if (st->u.is_strict ? counts.rows != 1 : is_static && modifies(tree) && counts.rows > 1) {
         return not_one_row(run, st, prepared, counts.rows);
     }
-    return pl_assign_used(run, st->targets, &first.row, first.has_row ? first.used : NULL);
+    return first.has_row ? pl_assign_used(run, st->targets, &first.row, first.used)
+                         : pl_assign_no_row(run, st->targets, &first.row);
 }
 
 Status pl_exec_sql(PlRun *run, const PlStmt *st)

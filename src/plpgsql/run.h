@@ -335,6 +335,12 @@ STATUS pl_assign_text(PlRun *run, const PlTarget *target, const char *text);
 /* Assigns a row to one record, or its values to a list of scalars. Missing values are NULL. */
 STATUS pl_assign_row(PlRun *run, const PlTarget *targets, const PlRow *row);
 
+/*
+ * Assigns the absence of a row: scalars become NULL, which their domains check. A record becomes a row of NULLs, which
+ * no domain checks. `row` supplies only its shape.
+ */
+STATUS pl_assign_no_row(PlRun *run, const PlTarget *targets, const PlRow *row);
+
 /* Evaluates `expr` and assigns it to the target, or to the element or field of it that `part` names. */
 STATUS pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *part, const PlExpr *expr);
 
@@ -473,7 +479,7 @@ static inline Status pl_convert(PlRun *run, const PlValue *value, const ValueTyp
     const ValueType *from = value->type;
     const bool fits = from == to || (from->oid == to->oid && from->phys == to->phys && from->scale == to->scale &&
                                      (to->typmod == -1 || to->typmod == from->typmod) &&
-                                     (to->domain == 0 || (to->domain == from->domain && !value->v.is_null)));
+                                     (to->domain == 0 || to->domain == from->domain));
     if (fits || (value->v.is_null && to->domain == 0)) {
         *out = value->v;
         return ST_OK;

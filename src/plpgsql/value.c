@@ -296,6 +296,17 @@ Status pl_assign_row(PlRun *run, const PlTarget *targets, const PlRow *row)
     return ST_OK;
 }
 
+Status pl_assign_no_row(PlRun *run, const PlTarget *targets, const PlRow *row)
+{
+    const PlVar *var = targets->var;
+    if (targets->field != nullptr || !pl_is_record(var)) {
+        return pl_assign_row(run, targets, &(PlRow){});
+    }
+    TRY(pl_set_shape(run, pl_variable(run, var), var->shape != nullptr ? pl_declared_shape(run, var) : row->shape));
+    note_assigned(pl_variable(run, var));
+    return ST_OK;
+}
+
 Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *part, const PlExpr *expr)
 {
     const PlVar *var = target->var;

@@ -302,6 +302,11 @@ Status bind_assigned(Binder *b, const Expr *e, const ValueType *to, const Expr *
 {
     const ValueType text = value_type_of(OID_TEXT);
     const Expr *cast = NULL;
+    /* A value of the domain is not checked again: a query without a row, or an outer join, may have made it NULL. */
+    if (to->domain != 0 && e->type.domain == to->domain && e->type.oid == to->oid && !type_holds_records(to->oid) &&
+        (e->kind == EXPR_PARAM || e->kind == EXPR_FIELD)) {
+        return expr_rep(&b->c.b, e, to, out);
+    }
     /* A record of unknown fields may be NULL, so it is not taken apart. */
     const bool is_opaque = e->type.oid == OID_RECORD && e->kind != EXPR_ROW && e->type.domain != to->domain;
     Status st = is_opaque && type_is_composite(to)
