@@ -327,6 +327,7 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     TRY(given_params(b));
     TRY(author_enter_statement(b));
     TRY(bind_rows(b, root, &rows));
+    TRY(routine_type_statement(b, &rows));
     TRY(check_params(b));
     if (b->param_domains.n > 0) {
         TRY(extend_param_domains(b));

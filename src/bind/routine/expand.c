@@ -487,6 +487,8 @@ static Status bind_query(Binder *b, const Body *body, const Expr *const *args, R
     bool whole = false;
     TRY(routine_argument_scope(b, body->fn, args, &s));
     TRY(bind_select(b, s, &body->query->node, true, &rows));
+    TRY(routine_result_of(b, body->fn, &result));
+    TRY(routine_type_rows(b, &result, &rows));
     const Expr **values = ARENA_ARRAY(b->c.b.arena, const Expr *, rows.n + 1U);
     if (values == NULL) {
         return ctx_nomem(b->cx, rows.n * sizeof *values);
@@ -494,7 +496,6 @@ static Status bind_query(Binder *b, const Body *body, const Expr *const *args, R
     for (uint32_t i = 0; i < rows.n; i++) {
         TRY(expr_column(&b->c.b, rows.columns[i].id, &rows.columns[i].type, -1, &values[i]));
     }
-    TRY(routine_result_of(b, body->fn, &result));
     TRY(routine_result_values(b, &result, values, rows.n, &whole));
     const bool in_fields = whole && result.type.oid == OID_RECORD;
     TRY(in_fields ? routine_open_columns(b, &result.columns, &values[0]) : ST_OK);

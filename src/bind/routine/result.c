@@ -1,7 +1,9 @@
 /*
  * bind/routine/result.c: from the last statement of a function in SQL to its result (check_sql_fn_retval).
  */
+#include "bind/routine/result_variable.h"
 #include "bind/routine/routine_int.h"
+#include "bind/routine/variable.h"
 #include "catalog/objects/record_domain.h"
 
 static Status mismatch(Binder *b, const BindReturn *r)
@@ -24,6 +26,99 @@ static Status assign(Binder *b, const ValueType *to, const Expr **io)
     TRY(coerce_expr(&b->c, *io, to, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, &e));
     return expr_rep(&b->c.b, e, to, io);
 }
+
+/* ---- row constructors ---- */
+
+typedef struct ColumnSearch {
+    Binder *b;
+    ColumnId id;
+    bool is_read;
+} ColumnSearch;
+
+static bool is_anonymous(const ValueType *type)
+{
+    return type->oid == OID_RECORD && type->domain == 0;
+}
+
+static bool is_searched(void *arg, ColumnId id)
+{
+    return ((const ColumnSearch *)arg)->id == id;
+}
+
+static Status search_expr(void *arg, const Expr **io)
+{
+    ColumnSearch *search = arg;
+    return search->is_read ? ST_OK : expr_uses_columns(*io, is_searched, search, search->b->cx->err, &search->is_read);
+}
+
+/* The operator that computes the outputs of a statement, and its expressions. NULL if there are none, as in a UNION. */
+static Logical *maker_of_outputs(Logical *l, LogicalExprs **out_exprs)
+{
+    while (l->kind == LOGICAL_SORT || l->kind == LOGICAL_LIMIT || l->kind == LOGICAL_LOCK ||
+           l->kind == LOGICAL_FILTER || l->kind == LOGICAL_JOIN ||
+           (l->kind == LOGICAL_DISTINCT && l->u.distinct.on.n > 0)) {
+        l = l->kind == LOGICAL_JOIN ? l->right : l->left;
+    }
+    if (l->kind != LOGICAL_PROJECT && l->kind != LOGICAL_SET_PROJECT && l->kind != LOGICAL_MODIFY) {
+        return nullptr;
+    }
+    *out_exprs = l->kind == LOGICAL_MODIFY ? &l->u.modify.returning : &l->u.project;
+    return l;
+}
+
+/* Converts output `i` where it is computed. As in PostgreSQL, a key of ORDER BY or DISTINCT stays a record. */
+static Status type_row(Binder *b, const ValueType *to, Rows *rows, uint32_t i)
+{
+    LogicalExprs *exprs = nullptr;
+    Logical *maker = maker_of_outputs(rows->root, &exprs);
+    ColumnSearch search = {.b = b, .id = rows->columns[i].id};
+    if (maker == nullptr || i >= exprs->n || maker->columns.v[i].id != search.id || exprs->v[i]->kind != EXPR_ROW) {
+        return ST_OK;
+    }
+    TRY(logical_each_expr(b, rows->root, search_expr, &search));
+    if (search.is_read) {
+        return ST_OK;
+    }
+    const Expr **values = arena_copy(b->c.b.arena, exprs->v, exprs->n * sizeof *values);
+    LogicalColumn *columns = arena_copy(b->c.b.arena, maker->columns.v, maker->columns.n * sizeof *columns);
+    if (values == nullptr || columns == nullptr) {
+        return ctx_nomem(b->cx, maker->columns.n * sizeof *columns);
+    }
+    TRY(assign(b, to, &values[i]));
+    columns[i].type = rows->columns[i].type = values[i]->type;
+    exprs->v = values;
+    maker->columns.v = columns;
+    return ST_OK;
+}
+
+Status routine_type_rows(Binder *b, const BindReturn *result, Rows *io_rows)
+{
+    const bool is_whole = io_rows->n == 1 && !result->is_procedure;
+    for (uint32_t i = 0; i < io_rows->n && (is_whole || i < result->columns.n); i++) {
+        const ValueType *from = &io_rows->columns[i].type, *to = is_whole ? &result->type : &result->columns.types[i];
+        if (is_anonymous(from) && type_is_composite(to)) {
+            TRY(type_row(b, to, io_rows, i));
+        }
+    }
+    return ST_OK;
+}
+
+Status routine_type_statement(Binder *b, Rows *io_rows)
+{
+    const BindVariables *variables = b->env->variables;
+    const Str name = BIND_RESULT_NAME;
+    BindVariable v = {};
+    uint32_t used = 0;
+    bool has_record = false;
+    for (uint32_t i = 0; variables != nullptr && i < io_rows->n; i++) {
+        has_record |= is_anonymous(&io_rows->columns[i].type);
+    }
+    TRY(has_record ? variables->find(variables->arg, &name, 1, &used, &v) : ST_OK);
+    const BindReturn result = {v.type, {v.n_fields, v.field_types, v.field_names}, v.in_parts};
+    return used > 0 ? routine_type_rows(b, &result, io_rows) : ST_OK;
+}
+
+/* ---- the result ---- */
 
 static Status scalar(Binder *b, const BindReturn *r, const Expr **io_values, uint32_t n)
 {

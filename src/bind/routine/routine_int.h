@@ -80,6 +80,15 @@ STATUS routine_inline_set(Binder *b, const Expr *call, Rows *out);
 /* result.c */
 
 /*
+ * Gives each ROW(...) among the outputs of a routine's last statement the composite type that the result has there. Only
+ * the statement itself can convert the fields: a column of type record does not tell their types.
+ */
+STATUS routine_type_rows(Binder *b, const BindReturn *result, Rows *io_rows);
+
+/* Does the same for a whole statement, if its variables describe a result (BIND_RESULT_NAME). */
+STATUS routine_type_statement(Binder *b, Rows *io_rows);
+
+/*
  * Coerces the `n` values of a row of the last statement to the routine's result, in place. *out_whole tells whether the
  * first value is the whole result; otherwise there is one value for each column of a record.
  */

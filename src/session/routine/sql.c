@@ -4,6 +4,7 @@
  * Each statement is planned when it is first reached, and keeps its plan. Calls that the binder inlines never come here.
  */
 #include "bind/modify/rewrite.h"
+#include "bind/routine/result_variable.h"
 #include "bind/routine/routine.h"
 #include "bind/stored/change.h"
 #include "session/plan_cache/validation.h"
@@ -54,9 +55,33 @@ static Status list_arguments(Session *s, const Routine *r, FrameArguments *out)
     return ST_OK;
 }
 
-static FrameVariables variables_of(const Routine *r, FrameArguments *arguments, AstNode *tree)
+/* The variables of one statement. */
+typedef struct BodyVariables {
+    FrameArguments arguments; /* first, for the functions of frame_arguments */
+    const Routine *result_of; /* NULL unless the statement gives the result */
+} BodyVariables;
+
+static Status find_variable(void *arg, const Str *names, uint32_t n, uint32_t *out_used, BindVariable *out)
 {
-    FrameVariables variables = frame_arguments(arguments);
+    BodyVariables *v = arg;
+    const Routine *r = v->result_of;
+    if (r == nullptr || !str_eq(names[0], BIND_RESULT_NAME)) {
+        return frame_arguments(&v->arguments).names.find(&v->arguments, names, n, out_used, out);
+    }
+    ASSERT(out != nullptr);
+    *out_used = 1;
+    *out = (BindVariable){.type = r->result,
+                          .in_parts = r->kind == 'p',
+                          .n_fields = r->n_columns,
+                          .field_names = r->column_names,
+                          .field_types = r->column_types};
+    return ST_OK;
+}
+
+static FrameVariables variables_of(const Routine *r, BodyVariables *v, AstNode *tree)
+{
+    FrameVariables variables = frame_arguments(&v->arguments);
+    variables.names.find = find_variable;
     if (r->has_sql_body && tree != NULL && !bind_is_named_change(tree)) {
         variables.names.conflict = BIND_STORED_QUERY;
     }
@@ -70,7 +95,8 @@ static FrameVariables variables_of(const Routine *r, FrameArguments *arguments, 
 static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool is_last)
 {
     SqlBody *body = r->compiled;
-    const FrameVariables variables = variables_of(r, &body->arguments, tree);
+    BodyVariables own = {body->arguments, is_last ? r : nullptr};
+    const FrameVariables variables = variables_of(r, &own, tree);
     const BindReturn result = result_of(r);
     BindCatalog catalog;
     BindEnv env = frame_bind_env(s, &catalog, body->source->text);
@@ -269,11 +295,11 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
 {
     const Routine *r = call->routine;
     const SqlBody *body = r->compiled;
-    FrameArguments arguments = body->arguments;
-    arguments.values = call->args;
     Statement *statement = &body->source->statements[number];
-    const FrameVariables variables = variables_of(r, &arguments, statement->tree);
     Run run = {.s = s, .call = call, .gives_result = number + 1 == body->source->n && has_result(r)};
+    BodyVariables own = {body->arguments, run.gives_result ? r : nullptr};
+    own.arguments.values = call->args;
+    const FrameVariables variables = variables_of(r, &own, statement->tree);
     const RowSink sink = {.take = take_rows, .begin = begin_statement, .arg = &run};
     FrameRun how = {.variables = &variables, .sink = &sink, .max_rows = run.gives_result && !r->returns_set};
     if (call->called != NULL) {
