@@ -8,6 +8,7 @@ import pathlib
 import subprocess
 import sys
 import threading
+import time
 
 import certificates
 import cluster
@@ -488,6 +489,28 @@ def warnings_of_the_publisher_are_logged():
         wait_until(lambda: f'the publisher of subscription "{x.name}"' in ours.log(), "the warning is logged")
 
 
+def a_lost_connection_is_made_again_at_once():
+    interval = 4
+    with server.Server(PROGRAM, "--set", f"wal_retrieve_retry_interval={interval}s") as patient, \
+            Pair("create table t (id int primary key)", subscriber=patient) as x:
+        def sender():
+            return cells(x.there, f"select pid from pg_stat_replication where application_name = '{x.name}'")
+
+        def seconds_to_reconnect():
+            old, began = sender(), time.monotonic()
+            x.there.query(f"select pg_terminate_backend({old[0][0]})")
+            wait_until(lambda: sender() not in ([], old), "the subscriber is back")
+            return time.monotonic() - began
+
+        x.subscribe()
+        x.catch_up()
+        time.sleep(interval)
+        began = time.monotonic()
+        assert seconds_to_reconnect() < interval
+        seconds_to_reconnect()
+        assert time.monotonic() - began >= interval, "two attempts began within one interval"
+
+
 def the_manuals_examples_run():
     oracle.connect().query("create database shop")
     oracle.connect("shop").query("create table orders (id int primary key, region text, total numeric);"
@@ -507,4 +530,4 @@ with server.Server(PROGRAM, *QUICK, "--set", "log_statement=ddl",
             rustdb_publishes_over_tls_and_the_password_stays_secret, an_origin_moves_with_its_transaction,
             origin_none_leaves_out_what_the_publisher_has_received, two_servers_follow_each_other_without_a_loop,
             keys_are_rounded_as_their_rows_were, a_trigger_on_the_key_fires_for_each_update,
-            warnings_of_the_publisher_are_logged, the_manuals_examples_run)
+            warnings_of_the_publisher_are_logged, a_lost_connection_is_made_again_at_once, the_manuals_examples_run)

@@ -208,6 +208,10 @@ static AttemptEnd after_failure(const Attempt *a, Status st, const Error *err)
                  a->sub.name);
         return ATTEMPT_DISABLED;
     }
+    if (a->state == WORKER_FOLLOWING && may_pass(st)) {
+        /* Tools for a switchover end the publisher's sessions, and expect the subscriber back at once. */
+        return ATTEMPT_RESUME;
+    }
     return st == ST_INVALID_CATALOG_NAME ? ATTEMPT_DISABLED : ATTEMPT_LATER;
 }
 

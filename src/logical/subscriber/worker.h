@@ -92,7 +92,14 @@ WorkerReport *worker_report(Worker *w);
 
 /* ---- attempt.c ---- */
 
-typedef enum AttemptEnd { ATTEMPT_AGAIN, ATTEMPT_LATER, ATTEMPT_DISABLED, ATTEMPT_DROPPED } AttemptEnd;
+typedef enum AttemptEnd {
+    ATTEMPT_AGAIN,    /* the next attempt begins at once */
+    ATTEMPT_RESUME,   /* it begins wal_retrieve_retry_interval after the start of this one, which may be at once */
+    ATTEMPT_LATER,    /* it begins wal_retrieve_retry_interval after the end of this one */
+    ATTEMPT_DISABLED, /* from here on there is no next attempt */
+    ATTEMPT_DROPPED,
+} AttemptEnd;
+
 /* Runs one attempt in a new session until it ends, and returns what the worker is to do next. */
 AttemptEnd attempt_run(Worker *w);
 /* Sets the state of the attempt, and publishes it in the worker's report. */

@@ -36,13 +36,13 @@ WorkerReport *worker_report(Worker *w)
 
 /* ---- a worker's thread ---- */
 
-static void await_retry(Worker *w, uint32_t begun)
+/* Returns when the retry interval has passed since `since_us`, or when a statement wants another attempt. */
+static void await_retry(Worker *w, uint32_t begun, int64_t since_us)
 {
-    const int64_t failed_us = os_monotonic_us();
     int64_t left_us = 1;
     while (left_us > 0 && atomic_load(&w->wanted) == begun) {
         os_park(&w->wanted, begun, left_us);
-        left_us = failed_us + worker_setting(w, SETTING_wal_retrieve_retry_interval) * 1000 - os_monotonic_us();
+        left_us = since_us + worker_setting(w, SETTING_wal_retrieve_retry_interval) * 1000 - os_monotonic_us();
     }
 }
 
@@ -62,12 +62,13 @@ static void worker_main(void *arg)
         if (ends) {
             return;
         }
+        const int64_t started_us = os_monotonic_us();
         WatchedWork work;
         background_begin(&work, w->engine, BACKGROUND_SUBSCRIPTION, w->database, w->subscription);
         end = attempt_run(w);
         watched_work_end(&work);
-        if (end == ATTEMPT_LATER) {
-            await_retry(w, wanted);
+        if (end == ATTEMPT_RESUME || end == ATTEMPT_LATER) {
+            await_retry(w, wanted, end == ATTEMPT_RESUME ? started_us : os_monotonic_us());
         }
     }
 }
