@@ -466,8 +466,7 @@ static Status put_query(SysRow *r, const CatRelation *rel, bool pretty, int wrap
     BindCatalog catalog = bind_catalog(r->view);
     BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
     if (rel->view_text == NULL || (rel->kind != 'v' && rel->kind != 'm')) {
-        strbuf_puts(sb, "Not a view");
-        return ST_OK;
+        return sys_null(r);
     }
     if (rel->oid < OID_FIRST_NORMAL && !pretty && wrap == 0) {
         strbuf_puts(sb, rel->view_text);
