@@ -23,7 +23,7 @@ jobs=${JOBS:-$(nproc)}
 
 # Releases up to 0.5 expect {0} to clear a whole union. From version 15 on, gcc does that only on request.
 clearing="${CC:-cc} -fzero-init-padding-bits=unions"
-! $clearing -fsyntax-only -xc /dev/null 2>/dev/null || export CC="$clearing"
+! $clearing -fsyntax-only -xc /dev/null >/dev/null 2>&1 || export CC="$clearing"
 
 key=$commit-$({
     printf '%s\n' "$*" "${CC-}" "${CFLAGS-}" "${CPPFLAGS-}" "${LDFLAGS-}" "$(uname -m)"

@@ -169,7 +169,9 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
              text_begins(e.object, "TRIGGER "))) {
             e.phase = PHASE_CONSISTENT;
         }
-        TRY(is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats) ? script_append(m, io_script, e) : ST_OK);
+        if (is_wanted(m, received, &e, row != NULL) {
+            TRY(row[1] : NULL, repeats) ? script_append(m, io_script, e));
+        }
     }
     return ST_OK;
 }
@@ -190,7 +192,9 @@ static Status postpone_unique_indexes(Migration *m, Script *io_script)
     tables_sort(&current);
     for (Entry *e = io_script->v; e < io_script->v + io_script->n; e++) {
         const char *table = entry_constrained_table(m, e);
-        TRY(table != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+        if (table == NULL) {
+            return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+        }
         const bool waits = tables_find(&current, table) != NULL && rows_find(&begun, e->object) == NULL;
         if (e->phase == PHASE_AFTER_ROWS && (waits || text_begins(e->object, "COMMENT "))) {
             e->phase = PHASE_CONSISTENT;
@@ -223,11 +227,15 @@ static Status refuse_renamed(Migration *m)
 Status definitions_missing(Migration *m, bool is_start, Script *io_script)
 {
     Definitions d = {0};
-    TRY(is_start ? ST_OK : refuse_renamed(m));
+    if (!is_start) {
+        TRY(refuse_renamed(m));
+    }
     const Status st = list_missing(m, &d, is_start || m->is_back, io_script);
     definitions_done(&d);
     TRY(st);
-    TRY(m->stage > STAGE_STARTING ? postpone_unique_indexes(m, io_script) : ST_OK);
+    if (m->stage > STAGE_STARTING) {
+        TRY(postpone_unique_indexes(m, io_script));
+    }
     return baseline_add(m, io_script);
 }
 

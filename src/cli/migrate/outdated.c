@@ -80,7 +80,9 @@ static Status change_in_place(Migration *m, const Sides *s, const Entry *e, bool
 {
     const Entry *before = script_find(&s->baseline, e), *after = script_find(&s->sent, e);
     const char *sql = before != NULL && after != NULL ? entry_change_in_place(m, before, after) : "";
-    TRY(sql != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    if (sql == NULL) {
+        return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+    }
     if (sql[0] == '\0') {
         return ST_OK;
     }
@@ -106,13 +108,17 @@ static Status remove_entry(Migration *m, const Sides *s, const Entry *e, bool *o
 static Status remove_entries(Migration *m, const Sides *s)
 {
     bool *is_done = ARENA_ARRAY(&m->arena, bool, s->outdated.n);
-    TRY(is_done != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    if (is_done == NULL) {
+        return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+    }
     for (size_t i = s->outdated.n; i-- > 0;) {
         TRY(remove_entry(m, s, &s->outdated.v[i], &is_done[i]));
         report_advance(m->report, 1);
     }
     for (size_t i = s->outdated.n; i-- > 0;) {
-        TRY(is_done[i] ? ST_OK : remove_entry(m, s, &s->outdated.v[i], &is_done[i]));
+        if (!is_done[i]) {
+            TRY(remove_entry(m, s, &s->outdated.v[i], &is_done[i]));
+        }
         if (!is_done[i]) {
             err_hint(&m->err, "Change %s by hand, or give it to --accept.", s->outdated.v[i].object);
             return m->err.status;
@@ -163,7 +169,9 @@ static Status drop_incomplete(Migration *m, const Sides *s, const ClientRows *be
             if (text_begins(drop, "DROP TABLE ") && is_receivers_own(m, s, &whole)) {
                 return refuse_loss(m, whole.object);
             }
-            TRY(row != NULL ? DEFINE(receiver_of(m), "%s", drop) : ST_OK);
+            if (row != NULL) {
+                TRY(DEFINE(receiver_of(m), "%s", drop));
+            }
             has_dropped |= row != NULL;
         }
     }
@@ -195,14 +203,18 @@ static Status switch_subscription(Migration *m, const char *action)
 
 static Status resume_subscription(Migration *m)
 {
-    TRY(receiver_of(m)->client->state != 'I' ? RUN(receiver_of(m), "ROLLBACK") : ST_OK);
+    if (receiver_of(m)->client->state != 'I') {
+        TRY(RUN(receiver_of(m), "ROLLBACK"));
+    }
     return switch_subscription(m, "ENABLE");
 }
 
 static Status drop_while_paused(Migration *m, const Sides *s)
 {
     TRY(switch_subscription(m, "DISABLE"));
-    TRY(m->is_back ? way_back_end_worker(m) : ST_OK);
+    if (m->is_back) {
+        TRY(way_back_end_worker(m));
+    }
     const Status st = drop_all(m, s);
     if (st == ST_OK) {
         return resume_subscription(m);
@@ -263,7 +275,9 @@ static Status restore_own_objects(Migration *m, Script *io_received)
     script_sort(io_received);
     for (size_t i = 0; i < own.n; i++) {
         const Entry e = {.object = rows_text(&own, i, 0), .sql = rows_text(&own, i, 1)};
-        TRY(script_find(io_received, &e) == NULL ? create_own_object(m, &e) : ST_OK);
+        if (script_find(io_received, &e) == NULL) {
+            TRY(create_own_object(m, &e));
+        }
     }
     return RUN(&m->target, "DELETE FROM rustdb_migrate.own_objects");
 }
@@ -282,7 +296,9 @@ static Status drop_outdated(Migration *m, Sides *s)
 {
     TRY(list_outdated(m, s));
     if (s->outdated.n > 0) {
-        TRY(m->is_back ? way_back_refuse_code(m) : ST_OK);
+        if (m->is_back) {
+            TRY(way_back_refuse_code(m));
+        }
         TRY(note_own_objects(m, s));
         report_activity(m->report, "dropping changed objects", "objects", (int64_t)s->outdated.n);
         TRY(drop_while_paused(m, s));

@@ -204,7 +204,9 @@ static Status start_or_resume(Migration *m)
 {
     TRY(check_stage(m));
     TRY(forget_copies(m));
-    TRY(m->stage != STAGE_NONE ? outdated_drop(m) : ST_OK);
+    if (m->stage != STAGE_NONE) {
+        TRY(outdated_drop(m));
+    }
     TRY(extend(m, TABLE_NEW | TABLE_ALTERED, true));
     if (m->stage == STAGE_STARTED) {
         return ST_OK;

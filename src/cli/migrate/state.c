@@ -202,8 +202,12 @@ Status state_read(Migration *m)
     if (m->source.client != NULL && strcmp(rows_text(&rows, 0, 0), identity) != 0) {
         return err_set(&m->err, ST_OBJECT_IN_USE, "the target belongs to the migration of another source");
     }
-    TRY(has_accepted ? ST_OK : upgrade_record(m));
-    TRY(has_baseline ? ST_OK : complete_record(m));
+    if (!has_accepted) {
+        TRY(upgrade_record(m));
+    }
+    if (!has_baseline) {
+        TRY(complete_record(m));
+    }
     return accepted_read(m);
 }
 

@@ -323,7 +323,9 @@ Status verify_data(Migration *m, bool is_final)
     jobs_close(&jobs);
     TRY(st);
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        TRY(t->state == TABLE_ALTERED && !t->differs ? table_confirm_version(m, t) : ST_OK);
+        if (t->state == TABLE_ALTERED && !t->differs) {
+            TRY(table_confirm_version(m, t));
+        }
     }
     TRY(is_in_use ? ST_OK : large_objects_compare(m, false));
     TRY(is_switching(m) ? ST_OK : sequences_compare(m, is_final));

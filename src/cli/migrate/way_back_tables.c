@@ -71,7 +71,9 @@ static Status unpublish_broken_copies(Migration *m)
     TRY(ASK(&m->target, &slots, "SELECT rtrim(slot_name, '0123456789') FROM pg_replication_slots"));
     rows_sort(&slots);
     for (size_t i = 0; i < tables.n; i++) {
-        TRY(rows_find(&slots, rows_text(&tables, i, 0)) == NULL ? copy_again(m, rows_text(&tables, i, 1)) : ST_OK);
+        if (rows_find(&slots, rows_text(&tables, i, 0)) == NULL) {
+            TRY(copy_again(m, rows_text(&tables, i, 1)));
+        }
     }
     return ST_OK;
 }
@@ -82,7 +84,9 @@ static Status unpublish_altered(Migration *m)
     Tables tables;
     TRY(tables_to_move(m, TABLE_NEW | TABLE_ALTERED, &tables));
     for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        TRY(t->is_followed ? unpublish(m, t->name) : ST_OK);
+        if (t->is_followed) {
+            TRY(unpublish(m, t->name));
+        }
     }
     return ST_OK;
 }
@@ -133,7 +137,9 @@ static Status prepare_copies(Migration *m)
     for (size_t i = 0; i < tables.n; i++) {
         has_been_followed |= tables.v[i].copied_version != NULL;
     }
-    TRY(has_been_followed ? way_back_end_worker(m) : ST_OK);
+    if (has_been_followed) {
+        TRY(way_back_end_worker(m));
+    }
     for (size_t i = 0; i < tables.n; i++) {
         TRY(empty_table(m, &tables.v[i]));
     }
@@ -182,7 +188,9 @@ static Status follow_new_tables(Migration *m)
 static Status extend(Migration *m, bool is_start, Script *io_script)
 {
     TRY(definitions_missing(m, is_start, io_script));
-    TRY(io_script->n + m->given->copy_again.n > 0 ? way_back_refuse_code(m) : ST_OK);
+    if (io_script->n + m->given->copy_again.n > 0) {
+        TRY(way_back_refuse_code(m));
+    }
     TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
     TRY(mappings_copy_options(m));
     TRY(keep_following(m));
