@@ -10,7 +10,10 @@
 #include "types/array/array.h"
 #include "types/numeric/numeric.h"
 
-/* Positions in the function's result. The columns between them count what does not happen here, and are 0. */
+/*
+ * Positions in the function's result. The columns between them count what does not happen here or is not counted. They
+ * are 0 and never NULL, because monitors read them into plain integers and add them up.
+ */
 enum {
     COLUMN_USERID,
     COLUMN_DBID,
@@ -22,10 +25,7 @@ enum {
     COLUMN_ROWS = COLUMN_CALLS + 6,
     COLUMN_SHARED_BLKS_HIT,
     COLUMN_SHARED_BLKS_READ,
-    COLUMN_SHARED_BLKS_DIRTIED,
-    COLUMN_SHARED_BLKS_WRITTEN,
-    COLUMN_TEMP_BLKS_READ = COLUMN_SHARED_BLKS_WRITTEN + 5,
-    COLUMN_TEMP_BLKS_WRITTEN,
+    COLUMN_TEMP_BLKS_WRITTEN = COLUMN_SHARED_BLKS_READ + 8,
     COLUMN_WAL_RECORDS = COLUMN_TEMP_BLKS_WRITTEN + 5,
     COLUMN_WAL_BYTES = COLUMN_WAL_RECORDS + 2,
     COLUMNS = COLUMN_WAL_BYTES + 9,
@@ -72,8 +72,6 @@ static Status add_row(SysRow *r, SrfState *state, const StatementRow *row, bool 
     cells[COLUMN_ROWS] = &row->sums.rows;
     cells[COLUMN_SHARED_BLKS_HIT] = &counts[USAGE_PAGES_HIT];
     cells[COLUMN_SHARED_BLKS_READ] = &counts[USAGE_PAGES_READ];
-    cells[COLUMN_SHARED_BLKS_DIRTIED] = cells[COLUMN_SHARED_BLKS_WRITTEN] = NULL; /* not counted */
-    cells[COLUMN_TEMP_BLKS_READ] = NULL;
     cells[COLUMN_TEMP_BLKS_WRITTEN] = &temp_blocks;
     cells[COLUMN_WAL_RECORDS] = &counts[USAGE_WAL_RECORDS];
     cells[COLUMN_WAL_BYTES] = &wal_bytes;

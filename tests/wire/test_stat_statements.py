@@ -56,6 +56,7 @@ def literals_and_parameters_share_an_entry():
         "insert into t values ($1, $2)": "7 7", "select * from t where a > $1": "1 3", "copy t to stdout": "1 7",
         "create role ann login password $1": "1 0", "prepare p as select a from t limit $1": "2 3"}
     assert entries("wal_records > 0, wal_bytes > 0, shared_blks_hit > 0")["insert into t values ($1, $2)"] == "t t t"
+    assert rows("select key from pg_stat_statements s, jsonb_each(to_jsonb(s)) where value = 'null'") == []
 
 
 def queries_keep_their_comments():
