@@ -169,8 +169,8 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
              text_begins(e.object, "TRIGGER "))) {
             e.phase = PHASE_CONSISTENT;
         }
-        if (is_wanted(m, received, &e, row != NULL) {
-            TRY(row[1] : NULL, repeats) ? script_append(m, io_script, e));
+        if (is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats)) {
+            TRY(script_append(m, io_script, e));
         }
     }
     return ST_OK;

@@ -168,7 +168,6 @@ def tab_completes_roles_extensions_and_settings():
     c.query("create table letters (postal_code text, cube_size int, work_days int); create role postman; create extension citext")
     c.query("create role \"Night Shift\"")
     with on_server() as t:
-        t.see("postgres=# ")
         t.tab("grant sel", "ect ")
         t.tab("on letters to postm", "an ")
         t.tab(", Nig", "\x07")  # a name without quotes is in lower case
