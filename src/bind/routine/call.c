@@ -68,9 +68,8 @@ static Status list_columns(Binder *b, UserFn *u)
 
 static Status refuse_valueless(Binder *b, const ValueType *t)
 {
-    return t->phys != P_NONE ? ST_OK
-           : t->oid == OID_TRIGGER || t->oid == OID_EVENT_TRIGGER
-               ? err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "trigger functions can only be called as triggers")
+    return t->phys != P_NONE
+               ? ST_OK
                : err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "type %s is not supported", type_text(t->oid).s);
 }
 
@@ -97,6 +96,11 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
         TRY(make_actual(b, p, &args[i].type));
     }
     TRY(make_actual(b, p, &u->result));
+    if (u->result.oid == OID_TRIGGER || u->result.oid == OID_EVENT_TRIGGER) {
+        /* The language refuses the call when it runs. Until then it may stand in a rule or a routine's body. */
+        u->result = value_type_of(OID_VOID);
+        u->row.rettype = OID_VOID;
+    }
     TRY(refuse_valueless(b, &u->result));
     u->params = params;
     u->args = args;
