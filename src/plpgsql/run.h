@@ -48,7 +48,7 @@ typedef struct PlVariable {
     const PlShape *shape;    /* NULL: a scalar, or a record that has not been assigned */
     const PlShape *declared; /* replaces PlVar.shape once the type has changed; NULL before */
     PlCell *fields;
-    PlSystemRow *system; /* NULL unless it is, or has been assigned, OLD or NEW */
+    PlSystemRow *system; /* NULL until it has been OLD or NEW, or SQL names a system column of it */
     uint32_t fields_capacity;
     bool is_changed;   /* since pl_borrow_row */
     bool skips_fields; /* a query may have left fields NULL that the body does not name (I7) */
@@ -170,7 +170,7 @@ struct PlRun {
     uint64_t epoch;              /* rises when `names` change */
     Oid trigger;                 /* whose transition tables its plans may name; 0 = none */
     size_t longest_value;        /* bytes, since pl_instance_rest */
-    struct PlSystemRows *system; /* of a trigger on a relation; otherwise NULL */
+    struct PlSystemRows *system; /* NULL until a record needs system columns */
     PlRun *next_idle;
 
     /* Of the call: */
@@ -359,9 +359,7 @@ STATUS pl_keep(PlRun *run, const ValueType *type, ExprParam *io_value);
 /* Gives OLD and NEW their system columns when the call of a trigger on a relation begins. */
 STATUS pl_begin_system_columns(PlRun *run);
 
-/*
- * Returns whether `name` is a system column that the record has, because it is or was assigned a trigger's OLD or NEW.
- */
+/* Returns whether `name` is a system column, which every record has once it has a shape. */
 bool pl_has_system_column(const PlVariable *record, const char *name);
 /* Makes an input of a system column that the record has. */
 STATUS pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input);

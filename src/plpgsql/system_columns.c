@@ -1,6 +1,6 @@
 /*
- * plpgsql/system_columns.c: the system columns of a trigger's OLD and NEW, and of the records that are copied from
- * them.
+ * plpgsql/system_columns.c: the system columns of records. Only a trigger's OLD and NEW, and the records that are
+ * copied from them, tell of a stored row.
  *
  * Key idea: they are no fields. A record points to the values of OLD, of NEW, or of a row that is in no table. The
  * values are computed only in an instance whose SQL has named one of them.
@@ -38,7 +38,7 @@ static Status make_rows(PlRun *run)
         return ST_OUT_OF_MEMORY;
     }
     rows->old_row.unstored = rows->new_row.unstored = rows->unstored.unstored = &rows->unstored;
-    compute_row(run->call->trigger->relation, ROW_NOT_STORED, &rows->unstored);
+    compute_row(nullptr, ROW_NOT_STORED, &rows->unstored);
     for (uint32_t i = 0; i < SYSTEM_COLUMN_COUNT; i++) {
         rows->types[i] = value_type_of(SYSTEM_COLUMNS[i].type);
     }
@@ -62,16 +62,23 @@ Status pl_begin_system_columns(PlRun *run)
 
 bool pl_has_system_column(const PlVariable *record, const char *name)
 {
-    return record->system != NULL && record->shape != NULL && system_column_named(name) < SYSTEM_COLUMN_COUNT;
+    return record->shape != NULL && system_column_named(name) < SYSTEM_COLUMN_COUNT;
 }
 
 Status pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input)
 {
     const uint32_t at = system_column_named(name);
     ASSERT(pl_has_system_column(record, name));
-    TRY(system_column_admit_in_trigger(run->call->trigger->relation, at, &run->s->error));
-    run->system->are_named = true;
-    compute_rows(run);
+    const TriggerCall *trigger = run->call != nullptr ? run->call->trigger : nullptr;
+    TRY(run->system == nullptr ? make_rows(run) : ST_OK);
+    if (record->system == nullptr) {
+        record->system = &run->system->unstored;
+    }
+    if (trigger != nullptr && trigger->relation != nullptr) {
+        TRY(system_column_admit_in_trigger(trigger->relation, at, &run->s->error));
+        run->system->are_named = true;
+        compute_rows(run);
+    }
     *out_input = (PlInput){.variable = record,
                            .field = PL_SYSTEM - (int32_t)at,
                            .is_record = true,
