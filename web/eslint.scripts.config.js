@@ -2,7 +2,7 @@
 import js from '@eslint/js';
 
 const names = `AbortController Buffer TextDecoder TextEncoder URL URLSearchParams __dirname btoa clearInterval
-  clearTimeout console fetch module performance process require setInterval setTimeout`.split(/\s+/);
+  clearTimeout console fetch module performance process require setImmediate setInterval setTimeout`.split(/\s+/);
 
 export default [
   js.configs.recommended,

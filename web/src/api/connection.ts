@@ -16,7 +16,7 @@ const NO_WEBSOCKET: Problem = { message: '"protocols" must list websocket, and a
 export const refusesWebSocket = (problem: Problem): boolean =>
   problem === NO_WEBSOCKET || problem.code?.startsWith('28') === true;
 
-function openSocket(firstMessage: Uint8Array): WebSocket {
+function openSocket(firstMessage: Uint8Array<ArrayBuffer>): WebSocket {
   const socket = new WebSocket(new URL('v2', location.href).href.replace(/^http/, 'ws'));
   socket.binaryType = 'arraybuffer';
   socket.onopen = () => socket.send(firstMessage);
@@ -87,7 +87,7 @@ export class Connection {
     this.onEnd(reason);
   }
 
-  private send(bytes: Uint8Array): void {
+  private send(bytes: Uint8Array<ArrayBuffer>): void {
     if (this.socket.readyState === WebSocket.OPEN) this.socket.send(bytes);
   }
 

@@ -13,7 +13,7 @@ const hex = (bytes: Uint8Array) => `\\x${Array.from(bytes, (byte) => byte.toStri
 const int32 = (n: number) => Uint8Array.of(n >> 24, n >> 16, n >> 8, n);
 const lengthOf = (parts: Uint8Array[]) => parts.reduce((sum, part) => sum + part.length, 0);
 
-function joined(parts: Uint8Array[]): Uint8Array {
+function joined(parts: Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(lengthOf(parts));
   let at = 0;
   for (const part of parts) {
@@ -24,7 +24,7 @@ function joined(parts: Uint8Array[]): Uint8Array {
 }
 
 /** A number is a 32-bit integer. The first message of a connection has no type. */
-export function encode(type: string, ...fields: (string | number)[]): Uint8Array {
+export function encode(type: string, ...fields: (string | number)[]): Uint8Array<ArrayBuffer> {
   const body = fields.map((field) => {
     if (typeof field === 'number') return int32(field);
     if (field.includes('\0')) throw new Error('SQL cannot contain the character U+0000.');
@@ -33,9 +33,10 @@ export function encode(type: string, ...fields: (string | number)[]): Uint8Array
   return joined([encoder.encode(type), int32(4 + lengthOf(body)), ...body]);
 }
 
-export const startupMessage = (parameters: Record<string, string>): Uint8Array =>
+export const startupMessage = (parameters: Record<string, string>): Uint8Array<ArrayBuffer> =>
   encode('', PROTOCOL_VERSION, ...Object.entries(parameters).flat(), '');
-export const cancelRequest = (pid: number, secret: number): Uint8Array => encode('', CANCEL_CODE, pid, secret);
+export const cancelRequest = (pid: number, secret: number): Uint8Array<ArrayBuffer> =>
+  encode('', CANCEL_CODE, pid, secret);
 
 /** A column of a RowDescription. */
 export interface Field {

@@ -84,7 +84,7 @@ function LiveGrid({ columns, rows }: Shown) {
 }
 
 export function LivePage() {
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView>(undefined);
   const text = useStore(draft);
   const [followed, setFollowed] = useState<{ query: string }>();
   const [shown, setShown] = useState<Shown>();

@@ -16,7 +16,7 @@ import {
   placeholder,
 } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import type { MutableRef } from 'preact/hooks';
+import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { type Span, statementAt } from '../lib/sql';
 import { sqlLanguage } from './completion';
@@ -126,7 +126,7 @@ export function insertName(view: EditorView, sql: string): void {
 interface Props {
   /** The text at first. */
   text: string;
-  view: MutableRef<EditorView | undefined>;
+  view: RefObject<EditorView | undefined>;
   /** Completion follows its search path. */
   session?: Session;
   onChange: (text: string) => void;

@@ -1,7 +1,7 @@
 // The tree of schemas, relations and columns beside the editor. It draws only the lines in view.
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { catalog, KIND_NAMES, type Relation, reloadCatalog } from '../api/catalog';
-import { count, oneLine } from '../lib/format';
+import { count, oneLine, px } from '../lib/format';
 import { useStore } from '../lib/store';
 import { href } from '../shell/router';
 import { Button, matches, Search } from '../ui/controls';
@@ -122,7 +122,7 @@ function Tree({ relations, filter, onInsert }: TreeProps) {
         aria-expanded={isOpen}
         aria-selected={index === focus}
         title={`${name} (${relation ? KIND_NAMES[relation.kind] : (note ?? '')})`}
-        style={{ top: index * LINE_PX }}
+        style={{ top: px(index * LINE_PX) }}
         onClick={onClick}
       >
         {icon && <Icon name={icon} />}
@@ -155,7 +155,7 @@ function Tree({ relations, filter, onInsert }: TreeProps) {
       onKeyDown={onKeyDown}
     >
       {lines.length === 0 && <p class="table-note">Nothing has that name.</p>}
-      <div style={{ height: lines.length * LINE_PX }}>
+      <div style={{ height: px(lines.length * LINE_PX) }}>
         {lines.slice(first, Math.ceil((top + height) / LINE_PX)).map((line, i) => item(line, first + i))}
       </div>
     </div>

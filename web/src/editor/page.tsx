@@ -1,7 +1,8 @@
 // The SQL editor: tabs, the text, and below it what the last run gave.
 import { closeCompletion, completionStatus } from '@codemirror/autocomplete';
 import type { EditorView } from '@codemirror/view';
-import { type MutableRef, useEffect, useRef, useState } from 'preact/hooks';
+import type { RefObject } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { MODIFIER } from '../lib/format';
 import { type Span, statementAt, statements } from '../lib/sql';
 import { persistent, useStore } from '../lib/store';
@@ -58,7 +59,7 @@ function Splitter({ share }: { share: number }) {
   );
 }
 
-function Workbench({ tab, view }: { tab: Tab; view: MutableRef<EditorView | undefined> }) {
+function Workbench({ tab, view }: { tab: Tab; view: RefObject<EditorView | undefined> }) {
   const share = useStore(split);
   const [showsHistory, setShowsHistory] = useState(false);
   const [isSaving, setIsSaving] = useState(false);
@@ -87,7 +88,7 @@ function Workbench({ tab, view }: { tab: Tab; view: MutableRef<EditorView | unde
 
   useEffect(() => {
     const editor = view.current;
-    if (editor && editor.state.doc.toString() === run?.document) showFailure(editor, run.failedAt);
+    if (run && editor?.state.doc.toString() === run.document) showFailure(editor, run.failedAt);
   }, [run?.failedAt]);
 
   // In the capture phase, before the editor's own bindings.
@@ -176,7 +177,7 @@ export function EditorPage() {
   const list = useStore(tabs);
   const active = useStore(activeTab);
   const tab = list.find(({ id }) => id === active);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView>(undefined);
   const withExplorer = useStore(showsExplorer);
   if (!tab) return null;
   return (

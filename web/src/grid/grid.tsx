@@ -1,7 +1,7 @@
 // A grid that draws only the cells in view, so its cost does not depend on the size of the result.
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Cell, Column } from '../api/result';
-import { count, oneLine } from '../lib/format';
+import { count, oneLine, px } from '../lib/format';
 import { Icon } from '../ui/icon';
 import { useSize } from '../ui/layout';
 import { copyText, toast } from '../ui/toast';
@@ -85,7 +85,7 @@ export function Grid(props: Props) {
   const edges = [gutterPx];
   const edge = (column: number) => edges[column] ?? 0;
   fitting.forEach((width, i) => edges.push(edge(i) + (dragged[i] ?? width)));
-  const box = (column: number) => ({ left: edge(column), width: edge(column + 1) - edge(column) });
+  const box = (column: number) => ({ left: px(edge(column)), width: px(edge(column + 1) - edge(column)) });
 
   const bodyPx = Math.max(0, size.height - HEAD_PX);
   const heightPx = Math.min(rowCount * ROW_PX, HEIGHT_PX_MAX);
@@ -190,8 +190,8 @@ export function Grid(props: Props) {
   const line = (row: number) => {
     const values = cells(row);
     return (
-      <div key={row} role="row" aria-rowindex={row + 2} style={{ top: HEAD_PX + row * ROW_PX - offsetPx }}>
-        <div role="rowheader" class="gutter" style={{ width: gutterPx }}>
+      <div key={row} role="row" aria-rowindex={row + 2} style={{ top: px(HEAD_PX + row * ROW_PX - offsetPx) }}>
+        <div role="rowheader" class="gutter" style={{ width: px(gutterPx) }}>
           {count(row + 1)}
         </div>
         {inView.map((column) => cell({ row, column }, values[column] ?? null))}
@@ -210,10 +210,10 @@ export function Grid(props: Props) {
       onScroll={({ currentTarget }) => setScroll({ top: currentTarget.scrollTop, left: currentTarget.scrollLeft })}
       onKeyDown={onKeyDown}
     >
-      <div class="grid-extent" style={{ width: edge(columns.length), height: HEAD_PX + heightPx }}>
-        <div class="grid-view" style={{ height: Math.min(size.height, HEAD_PX + heightPx) }}>
+      <div class="grid-extent" style={{ width: px(edge(columns.length)), height: px(HEAD_PX + heightPx) }}>
+        <div class="grid-view" style={{ height: px(Math.min(size.height, HEAD_PX + heightPx)) }}>
           <div role="row" class="grid-head" aria-rowindex={1}>
-            <div class="gutter" style={{ width: gutterPx }} />
+            <div class="gutter" style={{ width: px(gutterPx) }} />
             {inView.map(head)}
           </div>
           {rows.map(line)}

@@ -1,5 +1,5 @@
 // The choices of an import. The server reads the file: once as a dry run for each set of choices, and once to load it.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { catalog, isTable, type Relation, reloadCatalog } from '../api/catalog';
 import { importFile, problemOf } from '../api/client';
 import { poll, useAction, useSettled } from '../api/hooks';
@@ -84,8 +84,8 @@ export function Setup({ file, onDone }: { file: File; onDone: (report: Report) =
   const [types, setTypes] = useState(new Map<string, string>());
   const [progress, setProgress] = useState(0);
   const loading = useAction();
-  const upload = useRef<AbortController>();
-  useEffect(
+  const upload = useRef<AbortController>(undefined);
+  useLayoutEffect(
     () => () => {
       if (upload.current) toast('The import was canceled, because you left its page.', true);
       upload.current?.abort();

@@ -50,3 +50,6 @@ export const shellWord = (text: string): string =>
   /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 export const MODIFIER = typeof navigator !== 'undefined' && navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl';
+
+/** A length of CSS. Preact adds no unit to a number in `style`. */
+export const px = (pixels: number): string => `${pixels}px`;

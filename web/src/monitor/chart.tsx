@@ -1,7 +1,7 @@
 // A chart of values over time. Its legend shows the values under the pointer, or else the newest or the peaks.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { clock, dateTime } from '../lib/format';
+import { clock, dateTime, px } from '../lib/format';
 import { useStore } from '../lib/store';
 import { theme } from '../shell/theme';
 import { Card, useSize } from '../ui/layout';
@@ -128,7 +128,7 @@ export function Chart(props: Props) {
   const latest = useRef(props);
   latest.current = props;
   const frame = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const { width } = useSize(frame);
   const shade = useStore(theme);
   const [pointed, setPointed] = useState<number>();
@@ -157,7 +157,7 @@ export function Chart(props: Props) {
   return (
     <Card title={title} actions={legend}>
       <div class={`chart ${past ? 'zooms' : ''}`}>
-        <div ref={frame} style={{ height: HEIGHT_PX }} />
+        <div ref={frame} style={{ height: px(HEIGHT_PX) }} />
         {past && pointed !== undefined && (
           <time class="legend">from {dateTime(times[pointed - (pointed % 2)] ?? null)}</time>
         )}

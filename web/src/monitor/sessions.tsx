@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { OWN_MARK } from '../api/client';
 import { useRows } from '../api/hooks';
 import type { Task } from '../api/task';
-import { duration, oneLine, plural } from '../lib/format';
+import { duration, oneLine, plural, px } from '../lib/format';
 import { Button, Check, matches, Search } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
 import { Await, Badge, Card, Page, type Tone } from '../ui/layout';
@@ -106,7 +106,7 @@ function waitChains(sessions: Session[]): Link[] {
 
 function Wait({ pid, depth, lock, blockers }: Link) {
   return (
-    <span class="wait" style={{ paddingLeft: 18 * Math.min(depth, 6) }}>
+    <span class="wait" style={{ paddingLeft: px(18 * Math.min(depth, 6)) }}>
       {depth > 0 && <i />}
       <b>{pid}</b>
       <span class="muted">

@@ -1,6 +1,6 @@
 // A plan as a graph. The width of an edge shows its rows, and the bar of a node its share of the time or cost.
 import { useRef, useState } from 'preact/hooks';
-import { compact, duration, oneLine, percent } from '../lib/format';
+import { compact, duration, oneLine, percent, px } from '../lib/format';
 import { Button } from '../ui/controls';
 import { Badge, Facts, Meter, useSize } from '../ui/layout';
 import { misestimate, type Plan, type PlanNode } from './tree';
@@ -70,7 +70,7 @@ export function PlanGraph({ plan }: { plan: Plan }) {
       <button
         type="button"
         class={`plan-node ${share >= HOT_SHARE ? 'hot' : ''}`}
-        style={{ ...NODE, left: left(node), top: top(node) }}
+        style={{ width: px(NODE.width), height: px(NODE.height), left: px(left(node)), top: px(top(node)) }}
         aria-pressed={node === selected}
         onClick={() => setSelected(node === selected ? undefined : node)}
       >
@@ -92,8 +92,11 @@ export function PlanGraph({ plan }: { plan: Plan }) {
     <div class="beside">
       <div class="plan">
         <div ref={frame} class="plan-frame">
-          <div class="plan-extent" style={{ width: Math.floor(width * zoom), height: Math.floor(height * zoom) }}>
-            <div style={{ width, height, transform: `scale(${zoom})` }}>
+          <div
+            class="plan-extent"
+            style={{ width: px(Math.floor(width * zoom)), height: px(Math.floor(height * zoom)) }}
+          >
+            <div style={{ width: px(width), height: px(height), transform: `scale(${zoom})` }}>
               <svg width={width} height={height} aria-hidden="true">
                 {nodes.flatMap((node) => node.inputs.map((input) => <Edge from={input} to={node} />))}
               </svg>

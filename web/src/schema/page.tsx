@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { catalog, KIND_NAMES, type Relation } from '../api/catalog';
 import { useRows } from '../api/hooks';
 import { openTab } from '../editor/workspace';
-import { bytes, count, oneLine, plural } from '../lib/format';
+import { bytes, count, oneLine, plural, px } from '../lib/format';
 import { useStore } from '../lib/store';
 import { href, navigate, route } from '../shell/router';
 import { Button, Check, matches, Search } from '../ui/controls';
@@ -54,7 +54,7 @@ function RelationList({ relations, chosen }: { relations: Relation[]; chosen: Re
             {schema !== listed[i - 1]?.schema && <h3>{oneLine(schema)}</h3>}
             <a
               href={href('schema', relation.schema, relation.name)}
-              style={{ marginLeft: 12 * depth }}
+              style={{ marginLeft: px(12 * depth) }}
               title={relation.name}
               aria-current={relation === chosen ? 'page' : undefined}
             >

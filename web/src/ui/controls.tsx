@@ -56,13 +56,16 @@ interface InputProps extends Bound<string> {
   required?: boolean;
 }
 
-export function Input({ onChange, label, ...rest }: InputProps) {
+export function Input({ onChange, label, type, ...rest }: InputProps) {
+  // Preact declares the attributes of each type apart.
+  const typed = type ? { type } : { type: 'text' as const };
   return (
     <input
       aria-label={label}
       spellcheck={false}
       autocapitalize="off"
       autocomplete="off"
+      {...typed}
       {...rest}
       onInput={(event) => onChange(event.currentTarget.value)}
     />

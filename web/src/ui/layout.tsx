@@ -102,7 +102,7 @@ export function Await<Row>({ data, children }: { data: Loaded<Row>; children: (r
 }
 
 /** The inner size of an element, kept up to date. */
-export function useSize(ref: RefObject<HTMLElement>): { width: number; height: number } {
+export function useSize(ref: RefObject<HTMLElement | null>): { width: number; height: number } {
   const [size, setSize] = useState({ width: 0, height: 0 });
   useLayoutEffect(() => {
     const element = ref.current;

@@ -1,7 +1,7 @@
 // Draws a scene. From afar the tables show only their names. From near, only those in view are elements.
 import { useMemo, useState } from 'preact/hooks';
 import type { Relation } from '../../api/catalog';
-import { oneLine, plural } from '../../lib/format';
+import { oneLine, plural, px } from '../../lib/format';
 import { href } from '../../shell/router';
 import { Icon } from '../../ui/icon';
 import { shortName } from '../relations';
@@ -50,7 +50,7 @@ export function Drawing({ scene, marked }: { scene: Scene; marked: ReadonlySet<R
       <a
         key={relation.oid}
         class={`table-card ${isReadable ? '' : 'far'} ${isLit ? 'lit' : ''} ${marked.has(relation) ? 'marked' : ''}`}
-        style={{ left: x, top: y, width, height }}
+        style={{ left: px(x), top: px(y), width: px(width), height: px(height) }}
         href={href('diagram', relation.schema, relation.name)}
         title={shortName(relation)}
         onPointerEnter={() => setPointed(card)}

@@ -25,7 +25,7 @@ interface Props {
 
 export function Viewport({ label, bounds, children }: Props) {
   const element = useRef<HTMLDivElement>(null);
-  const pointer = useRef<Point>();
+  const pointer = useRef<Point>(undefined);
   const { width, height } = useSize(element);
   const fitting = {
     x: bounds.x + bounds.width / 2,

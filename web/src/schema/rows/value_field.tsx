@@ -125,7 +125,7 @@ export function ValueField(props: Props) {
   const { attribute, initial, value, onChange } = props;
   const Input = inputOf(attribute);
   // Switching NULL or DEFAULT off brings back what the field held before.
-  const previous = useRef<string>();
+  const previous = useRef<string>(undefined);
   if (typeof value === 'string') previous.current = value;
   const firstText = Input === ChoiceInput ? (attribute.labels?.[0] ?? 'false') : '';
   const blank = value === initial ? firstText : initial;
