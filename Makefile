@@ -258,7 +258,7 @@ lint-all-%: deps-test $(NODE_MODULES)
 
 lint-all lint-new: deps-test $(NODE_MODULES)
 	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh check
-	@web/node_modules/.bin/tsc --noEmit --strict --target es2022 --lib es2022 --module node16 tests/lib/node_types.ts
+	@web/node_modules/.bin/tsc --noEmit --strict --target esnext --lib esnext --module nodenext tests/lib/node_types.ts
 	@cd web && npm run --silent lint
 
 docs: ## build the manual as a web site: build-docs/site/index.html

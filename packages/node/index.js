@@ -17,7 +17,6 @@ const LOG_LINES_MAX = 1000;
 const READY = /ready for connections on .*, port (\d+)/;
 // The password is random and long, so Argon2 would only slow the start down.
 const DEFAULTS = { password_verifiers: 'scram-sha-256' };
-const ASYNC_DISPOSE = Symbol.asyncDispose ?? Symbol.for('nodejs.asyncDispose');
 
 const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
 
@@ -42,9 +41,7 @@ class Database {
       };
       http.request(request, resolve).on('error', reject).end(sql);
     });
-    const pieces = [];
-    for await (const piece of response) pieces.push(piece);
-    const json = Buffer.concat(pieces).toString();
+    const json = Buffer.concat(await Array.fromAsync(response)).toString();
     const answer = JSON.parse(json);
     const { code, message, detail, hint } = answer.error ?? answer;
     if (code) throw Object.assign(new Error(message), { code, detail, hint });
@@ -74,7 +71,7 @@ class Database {
     await this.server.execute(`DROP DATABASE IF EXISTS ${quoted(this.name)} WITH (FORCE)`);
   }
 
-  [ASYNC_DISPOSE]() {
+  [Symbol.asyncDispose]() {
     return this.drop();
   }
 }
@@ -110,7 +107,7 @@ class Server {
     await this.#ended;
   }
 
-  [ASYNC_DISPOSE]() {
+  [Symbol.asyncDispose]() {
     return this.stop();
   }
 }

@@ -1,8 +1,6 @@
 // The numbers of an answer in JSON, which has all their digits, as JavaScript's values, which have about 16.
 'use strict';
-const { randomBytes } = require('node:crypto');
 
-const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g;
 const MANY_DIGITS = /[\d.]{16}/;
 const EXACT_TYPES = new Map([
   ['bigint', BigInt],
@@ -28,15 +26,10 @@ function losesDigits(text) {
 
 // Gives the rows of the answer, in which each number whose text is chosen is the result of convert(text, its column).
 function convertRows(json, isChosen, convert) {
-  const mark = randomBytes(16).toString('hex');
-  let isInString = false;
-  const marked = json.replace(TOKEN, (token) => {
-    if (token === '"') isInString = !isInString;
-    return isInString || token === '"' || !isChosen(token) ? token : `"${mark}${token}"`;
-  });
-  const { columns, rows } = JSON.parse(marked);
+  const keepText = (_, value, { source }) => (typeof value === 'number' && isChosen(source) ? JSON.rawJSON(source) : value);
+  const { columns, rows } = JSON.parse(json, keepText);
   const visit = (value, column) => {
-    if (typeof value === 'string') return value.startsWith(mark) ? convert(value.slice(mark.length), column) : value;
+    if (JSON.isRawJSON(value)) return convert(value.rawJSON, column);
     if (Array.isArray(value)) return value.map((item) => visit(item, column));
     if (value === null || typeof value !== 'object') return value;
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, visit(item, column)]));
