@@ -20,7 +20,7 @@ def install(folder):
     for name in ("package.json", "package-lock.json"):
         shutil.copy(HERE / name, folder)
     if shutil.which("npm") is None:
-        sys.exit("clients: npm is missing: apt-get install --no-install-recommends nodejs npm")
+        sys.exit("clients: npm is missing: install Node.js 26")
     subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--silent"], cwd=folder, check=True)
     return folder / "node_modules"
 
