@@ -1,5 +1,6 @@
 // Chromium, and the server that the tests drive it against.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { test } from './tap';
@@ -63,6 +64,43 @@ export const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true });
 export const gridRow = (page: Page, n: number): Promise<string[]> =>
   page.locator(`[aria-rowindex="${n + 1}"] [role=gridcell]`).allTextContents();
+
+/** The file that a click on `trigger` downloads. */
+export async function downloaded(page: Page, trigger: Locator): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent('download'), trigger.click()]);
+  return readFile(await download.path(), 'utf8');
+}
+
+/** Presses Ctrl+C, and waits until the clipboard has `expected`. */
+export async function expectCopy(page: Page, expected: string): Promise<void> {
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await page.keyboard.press('Control+c');
+  await eventually(() => page.evaluate(() => navigator.clipboard.readText()), expected);
+}
+
+/** Runs `body` while another session, whose pid it gets, holds the locks of `statement`. */
+export async function whileLocked(statement: string, body: (pid: number) => Promise<void>): Promise<void> {
+  const holder = post(`${statement}; select pg_sleep(600)`);
+  const holders = () => sql(`select pid from pg_stat_activity where wait_event = 'PgSleep'`);
+  await eventually(async () => (await holders()).length, 1);
+  const pid = Number((await holders())[0]?.[0]);
+  try {
+    await body(pid);
+  } finally {
+    await sql(`select pg_cancel_backend(${pid})`);
+    await holder;
+  }
+}
+
+/** With RUSTDB_SCREENSHOTS, saves the page in both themes to that folder. */
+export async function screenshot(page: Page, name: string): Promise<void> {
+  const folder = process.env.RUSTDB_SCREENSHOTS;
+  if (!folder) return;
+  for (const theme of ['dark', 'light']) {
+    await page.evaluate((chosen) => (document.documentElement.dataset.theme = chosen), theme);
+    await page.screenshot({ path: `${folder}/${name}-${theme}.png` });
+  }
+}
 
 /** Replaces the text of a field, key by key. */
 export async function typeInto(field: Locator, text: string): Promise<void> {

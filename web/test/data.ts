@@ -22,7 +22,8 @@ consoleTest('rows of a table with odd names are edited, added and deleted', 'Tab
   await page.getByLabel('Relations').getByText(ODD.shown).click();
   await eventually(() => gridRow(page, 2), ['9007199254740993', ODD.shown, '{1,2}', '18014398509481986']);
 
-  await page.getByRole('gridcell', { name: '{1,2}' }).dblclick();
+  await page.getByRole('gridcell', { name: '{1,2}' }).click();
+  await button(page, 'Edit row').click();
   assert.equal(await field.inputValue(), ODD.text);
   assert.equal(await page.locator('dialog :focus').getAttribute('aria-label'), 'tags');
   await field.fill(`${ODD.text}!`);
@@ -39,7 +40,8 @@ consoleTest('rows of a table with odd names are edited, added and deleted', 'Tab
     ['9007199254740993', `${ODD.text}!`, '{1,2}'],
   ]);
 
-  await page.getByRole('gridcell', { name: 'new' }).dblclick();
+  await page.getByRole('gridcell', { name: 'new' }).click();
+  await button(page, 'Edit row').click();
   await sql(`update ${odd} set ${odd} = 'theirs' where id = 7`);
   await field.fill('mine');
   await field.press('Enter');

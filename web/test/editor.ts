@@ -1,15 +1,11 @@
 // The SQL editor, its grid and its plans.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { ident, literal } from '../src/lib/sql';
-import { button, eventually, gridRow, ODD, sql } from './browser';
+import { button, downloaded, eventually, gridRow, ODD, sql } from './browser';
 import { editorTest, editorText, run, runAll, write } from './typing';
 
-async function exported(page: Page, format: string): Promise<string> {
-  const [download] = await Promise.all([page.waitForEvent('download'), button(page, format).click()]);
-  return readFile(await download.path(), 'utf8');
-}
+const exported = (page: Page, format: string) => downloaded(page, button(page, format));
 
 editorTest('the export for spreadsheets marks texts, and leaves numbers as they are', '', async (page) => {
   await run(page, `select '=1+1' as "@a", -2.5 as n, '-2.5' as t, '-Infinity'::float8 as f`);

@@ -1,31 +1,17 @@
 // Editing rows, following foreign keys, and viewing a table as another role.
 import assert from 'node:assert/strict';
-import type { Locator, Page } from 'playwright-core';
+import type { Locator } from 'playwright-core';
 import { ident, literal } from '../src/lib/sql';
 import { applyTyping, indentJson } from '../src/schema/rows/text_edits';
-import { button, consoleTest, eventually, newPage, ODD, ORIGIN, post, signIn, sql } from './browser';
+import { button, consoleTest, eventually, newPage, ODD, ORIGIN, screenshot, signIn, sql, whileLocked } from './browser';
+import { cell, cells, field, input, openTable, submit } from './table_page';
 import { test } from './tap';
 
 const odd = ident(ODD.text);
-const cells = (page: Page) => () => page.getByRole('gridcell').allTextContents();
-const cell = (page: Page, name: string) => page.getByRole('gridcell', { name, exact: true }).first();
-const input = (page: Page, name: string) => page.locator('dialog').getByLabel(name, { exact: true });
-const field = (page: Page, name: string) =>
-  page.locator('.value-field', { has: page.getByLabel(name, { exact: true }) });
-
-async function openTable(page: Page, name: string): Promise<void> {
-  await page.goto(`${ORIGIN}/#/schema/public/${name}`);
-  await page.reload();
-}
 
 async function retype(target: Locator, text: string): Promise<void> {
   await target.press('Control+a');
   await target.pressSequentially(text);
-}
-
-async function submit(page: Page, verb = 'Save'): Promise<void> {
-  await button(page.locator('dialog'), verb).click();
-  await page.locator('dialog').waitFor({ state: 'detached' });
 }
 
 test('typing keeps the line ends that it does not touch', () => {
@@ -53,7 +39,8 @@ const TYPED = `
 
 consoleTest('a row is edited with inputs by type, and only the edits are written', 'Tables', TYPED, async (page) => {
   await openTable(page, 'typed');
-  await cell(page, 'NULL').dblclick();
+  await cell(page, 'NULL').click();
+  await button(page, 'Edit row').click();
   await input(page, 'done').press('t');
   await input(page, 'mood').press('ArrowDown');
   assert.equal(await button(page, 'Calendar').count(), 3);
@@ -119,31 +106,25 @@ const AWAITED = `create table awaited (id int primary key, name text); insert in
 consoleTest('a dialog that waits names the blocker, and closing it cancels', 'Tables', AWAITED, async (page) => {
   const dialog = page.locator('dialog');
   const waiting = () => sql('select count(*) from pg_locks where not granted');
-  const holder = post('select from awaited for update; select pg_sleep(600)');
-  const holders = () => sql(`select pid from pg_stat_activity where wait_event = 'PgSleep'`);
-  await eventually(async () => (await holders()).length, 1);
-  const pid = Number((await holders())[0]?.[0]);
-  const giveUp = async (verb: string, close: () => Promise<unknown>) => {
+  const giveUp = async (pid: number, verb: string, close: () => Promise<unknown>) => {
     await button(dialog, verb).click();
     await dialog.getByText(`Waiting for a lock of session ${pid} (postgres`).waitFor();
+    await screenshot(page, `waiting-${verb}`);
     await close();
     await dialog.waitFor({ state: 'detached' });
     await eventually(waiting, [[0]]);
   };
-  try {
+  await whileLocked('select from awaited for update', async (pid) => {
     await openTable(page, 'awaited');
     await cell(page, 'pen').dblclick();
     await retype(input(page, 'name'), 'given up');
-    await giveUp('Save', () => page.keyboard.press('Escape'));
+    await giveUp(pid, 'Save', () => page.keyboard.press('Escape'));
     await cell(page, 'pen').click();
     await button(page, 'Delete row').click();
-    await giveUp('Delete', () => button(dialog.locator('footer'), 'Close').click());
+    await giveUp(pid, 'Delete', () => button(dialog.locator('footer'), 'Close').click());
     await button(page, 'Delete row').click();
-    await giveUp('Delete', () => page.goto(`${ORIGIN}/#/`));
-  } finally {
-    await sql(`select pg_cancel_backend(${pid})`);
-    await holder;
-  }
+    await giveUp(pid, 'Delete', () => page.goto(`${ORIGIN}/#/`));
+  });
   assert.deepEqual(await sql('select name from awaited for update'), [['pen']]);
   await sql('drop table awaited');
 });

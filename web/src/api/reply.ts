@@ -8,6 +8,8 @@ import type { Cell, Column, Problem } from './result';
 const BOOLEAN = 16;
 const TEXT = 25;
 const NOTICES_MAX = 1000;
+/** Of the rows that all results before the last one keep together. */
+const EARLIER_BYTES_MAX = 100_000_000;
 
 /** The types whose names need no request. */
 export const COMMON_TYPES: Record<number, string | undefined> = {
@@ -63,6 +65,15 @@ export class Result {
     this.starts.push(start);
   }
 
+  /** Drops rows from the end until the others fit in `bytesMax`. Returns the bytes that those take. */
+  shrink(bytesMax: number): number {
+    for (let bytes; this.keptBytes > bytesMax && (bytes = this.buffers.pop());) {
+      const { start, end } = new Message(bytes, this.starts.pop() ?? 0);
+      this.keptBytes -= end - start;
+    }
+    return this.keptBytes;
+  }
+
   /** Returns whether the row is to be kept. */
   protected countRow(bytes: number): boolean {
     this.rowCount++;
@@ -89,7 +100,10 @@ export class Result {
 export class Reply {
   /** Of the last statement so far. */
   result = new Result();
+  /** Of the statements before it, in their order. */
+  readonly earlier: Result[] = [];
   problem?: Problem;
+  private earlierBytes = 0;
   private readonly kept: string[] = [];
   private dropped = 0;
 
@@ -100,17 +114,17 @@ export class Reply {
   take(message: Message): void {
     switch (message.type) {
       case 'T': // RowDescription
-        this.result = new Result(message.fields());
+        this.begin(message.fields());
         break;
       case 'H': // CopyOutResponse
-        this.result = new Result([{ name: 'line', oid: TEXT, modifier: -1, isBinary: message.integer(1) === 1 }]);
+        this.begin([{ name: 'line', oid: TEXT, modifier: -1, isBinary: message.integer(1) === 1 }]);
         break;
       case 'D': // DataRow
       case 'd': // CopyData
         this.result.add(message);
         break;
       case 'C': // CommandComplete
-        if (this.result.tag !== '') this.result = new Result();
+        if (this.result.tag !== '') this.begin();
         this.result.tag = message.string();
         break;
       case 'N': // NoticeResponse
@@ -124,12 +138,21 @@ export class Reply {
 
   fail(problem: Problem): void {
     this.problem = problem;
-    if (this.result.tag !== '') this.result = new Result(); // it was that of an earlier statement
+    if (this.result.tag !== '') this.begin(); // it was that of an earlier statement
   }
 
   note(text: string): void {
     if (this.kept.length < NOTICES_MAX) this.kept.push(text);
     else this.dropped++;
+  }
+
+  /** Begins the result of the next statement. */
+  private begin(fields: Field[] = []): void {
+    if (this.result.tag !== '') {
+      this.earlierBytes += this.result.shrink(EARLIER_BYTES_MAX - this.earlierBytes);
+      this.earlier.push(this.result);
+    }
+    this.result = new Result(fields);
   }
 }
 

@@ -5,10 +5,11 @@ import type { Result } from '../api/reply';
 import { hasNumbers, ResultChart } from '../grid/chart';
 import { csvParts, download, jsonParts, spreadsheetParts } from '../grid/export';
 import { isSpatial } from '../grid/geometry';
-import { Grid, type Place, type Sort } from '../grid/grid';
+import { Grid, type Sort } from '../grid/grid';
 import { ResultMap } from '../grid/map';
 import { sortOrder } from '../grid/order';
 import { Profiles } from '../grid/profiles';
+import type { Place } from '../grid/selection';
 import { ValueDialog } from '../grid/value_dialog';
 import { count, duration, plural } from '../lib/format';
 import type { Span } from '../lib/sql';
@@ -17,7 +18,10 @@ import { PlanGraph } from '../plan/graph';
 import { type Plan, planOf } from '../plan/tree';
 import { Button, Segments } from '../ui/controls';
 import { Badge, Empty, Failure, Spinner } from '../ui/layout';
+import { Waiting } from '../ui/waiting';
 import type { Run } from './run';
+import { Script, ScriptWithoutSession } from './script';
+import type { SessionState } from './session';
 
 const showsProfiles = persistent('localStorage', 'profiles', innerWidth > 1200);
 
@@ -58,7 +62,7 @@ function Status({ run, plan }: { run: Run; plan: Plan | undefined }) {
       <b>{plan ? 'Plan' : label}</b>
       <span class="muted">
         {plan?.executionMs === undefined
-          ? duration(run.elapsedMs)
+          ? duration(run.elapsedMs) + (run.earlier.length > 0 ? ' in all' : '')
           : `planning ${duration(plan.planningMs ?? 0)} · execution ${duration(plan.executionMs)}`}
       </span>
       {result.keptCount < result.rowCount && <Badge tone="warn">the first {count(result.keptCount)} are kept</Badge>}
@@ -182,12 +186,24 @@ function Outcome({ run }: { run: Run }) {
   );
 }
 
-export function Output({ run }: { run: Run }) {
+function StatementOutput({ run }: { run: Run }) {
   const plan = useMemo(() => planIn(run.result), [run.state]);
   const hasRows = run.result.columns.length > 0 && !run.problem;
+  return plan ? <PlanOutput run={run} plan={plan} /> : hasRows ? <RowOutput run={run} /> : <Outcome run={run} />;
+}
+
+export function Output({ run, session }: { run: Run; session: SessionState }) {
+  const [chosen, setChosen] = useState<number>();
+  const index = chosen ?? run.earlier.length;
+  const result = run.earlier[index];
+  const shown: Run = result ? { ...run, result, state: 'done', problem: undefined } : run;
+  const waiter = session.pid ? { pid: session.pid } : { text: run.document.slice(run.span.from, run.span.to) };
   return (
     <section class="output" aria-label="Result" data-state={run.state}>
-      {plan ? <PlanOutput run={run} plan={plan} /> : hasRows ? <RowOutput run={run} /> : <Outcome run={run} />}
+      {run.earlier.length > 0 && <Script run={run} chosen={index} onChoose={setChosen} />}
+      {session.refusal && <ScriptWithoutSession run={run} />}
+      {run.state === 'running' && <Waiting waiter={waiter} advice="Escape cancels the statement." />}
+      <StatementOutput key={index} run={shown} />
     </section>
   );
 }

@@ -164,7 +164,7 @@ function Workbench({ tab, view }: { tab: Tab; view: RefObject<EditorView | undef
         <div class="stack" style={{ gridTemplateRows: `minmax(0, ${share}fr) auto minmax(0, ${1 - share}fr)` }}>
           <CodeEditor text={tab.text} view={view} session={session} onChange={(text) => changeTab(tab.id, { text })} />
           <Splitter share={share} />
-          {run ? <Output key={run.startedAt} run={run} /> : <Welcome />}
+          {run ? <Output key={run.startedAt} run={run} session={state} /> : <Welcome />}
         </div>
         {showsHistory && <History />}
       </div>

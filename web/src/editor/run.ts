@@ -2,7 +2,7 @@
 import { reloadCatalog } from '../api/catalog';
 import { login, problemOf } from '../api/client';
 import { Reply, type Result } from '../api/reply';
-import type { Problem } from '../api/result';
+import type { Column, Problem } from '../api/result';
 import { describedColumns } from '../api/types';
 import { type Span, spanOfPosition } from '../lib/sql';
 import { remember, setRun, type Tab } from './workspace';
@@ -13,7 +13,11 @@ export interface Run {
   state: 'running' | 'done' | 'failed' | 'canceled';
   startedAt: number;
   elapsedMs: number;
+  /** The part of `document` that was run. */
+  span: Span;
+  /** Of the last statement so far, and of those before it. */
   result: Result;
+  earlier: Result[];
   notices: string[];
   problem?: Problem;
   /** Where in `document` the error is. */
@@ -32,6 +36,18 @@ const REDRAW_MS = 100;
 const QUERY_CANCELED = '57014';
 const MAY_CHANGE_CATALOG = /\b(create|alter|drop|grant|revoke|commit|call)\b/i;
 
+/** Completes the columns of results. Results with the same columns share the requests for that. */
+async function describe(results: Result[], isDayFirst: boolean | undefined): Promise<void> {
+  const requests = new Map<string, Promise<Column[]>>();
+  const complete = async (result: Result) => {
+    const key = JSON.stringify(result.fields);
+    const request = requests.get(key) ?? describedColumns(result);
+    requests.set(key, request);
+    result.columns = (await request).map((column) => ({ ...column, isDayFirst }));
+  };
+  await Promise.all(results.map(complete));
+}
+
 /** Runs a part of the tab's text, or shows its plan. */
 export async function runSpan(tab: Tab, span: Span, mode: keyof typeof PREFIXES = 'run'): Promise<void> {
   const { id, session, text: document } = tab;
@@ -45,7 +61,9 @@ export async function runSpan(tab: Tab, span: Span, mode: keyof typeof PREFIXES 
   let reply = new Reply();
   const now = (state: Run['state']): Run => {
     const { result, notices } = reply;
-    return { document, state, startedAt, elapsedMs: performance.now() - startedAt, result, notices, cancel };
+    const earlier = mode === 'run' ? reply.earlier : []; // not the statement of a prefix
+    const elapsedMs = performance.now() - startedAt;
+    return { document, span, state, startedAt, elapsedMs, result, earlier, notices, cancel };
   };
   // Only the server knows whether a cancel request came in time.
   const failed = (error: unknown): Run => {
@@ -62,8 +80,7 @@ export async function runSpan(tab: Tab, span: Span, mode: keyof typeof PREFIXES 
     .then(() => now('done'), failed);
   clearInterval(ticker);
   const { result } = run;
-  const isDayFirst = session.dateStyle?.endsWith('DMY');
-  if (!run.problem) result.columns = (await describedColumns(result)).map((column) => ({ ...column, isDayFirst }));
+  await describe(run.problem ? run.earlier : [...run.earlier, result], session.dateStyle?.endsWith('DMY'));
   setRun(id, run);
   if (user !== login.value?.user || mode !== 'run') return;
   remember(text, database, run);

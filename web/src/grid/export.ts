@@ -1,9 +1,13 @@
-// A result as a file.
-import type { Result } from '../api/reply';
-import type { Cell } from '../api/result';
+// Rows as a file, or as text for the clipboard.
+import type { Cell, Column } from '../api/result';
 import { JsonResult } from '../api/sessionless';
 import { arrayElements, type Elements } from './literals';
 import { kindOf } from './values';
+
+export interface Exported {
+  columns: Column[];
+  cells: (row: number) => Cell[];
+}
 
 /** As COPY writes CSV: NULL is nothing, and an empty string has quotes. */
 export function delimited(cells: Cell[], separator: string): string {
@@ -28,7 +32,7 @@ function distinctNames(names: string[]): string[] {
 }
 
 /** `order` has the indexes of the rows. Each row is a part of its own, since a string's length is limited. */
-export function csvParts(result: Result, order: number[]): string[] {
+export function csvParts(result: Exported, order: number[]): string[] {
   const line = (cells: Cell[]) => `${delimited(cells, ',')}\n`;
   return [line(result.columns.map(({ name }) => name)), ...order.map((row) => line(result.cells(row)))];
 }
@@ -41,13 +45,25 @@ export function inert(text: string): string {
   return text.replace(/(^|[;\t\r\n])(?=[ "]*[=+\-@＝＋－＠])/g, "$1'");
 }
 
+/** Gives what makes the cells of a row inert. A number keeps its sign. */
+function inertCells(columns: Column[]): (cells: Cell[]) => Cell[] {
+  const isNumber = columns.map(({ type }) => kindOf(type) === 'number');
+  return (cells) => cells.map((cell, i) => (cell === null || (isNumber[i] && /\d$/.test(cell)) ? cell : inert(cell)));
+}
+
+/** Lines of tab-separated values, in which a spreadsheet finds no formula. A single value has no quotes. */
+export function clipboardText(columns: Column[], rows: Cell[][]): string {
+  const marked = rows.map(inertCells(columns));
+  if (rows.length === 1 && columns.length === 1) return marked[0]?.[0] ?? '';
+  return marked.map((cells) => delimited(cells, '\t')).join('\n');
+}
+
 /** CSV that a spreadsheet reads as UTF-8, and in which it finds no formula. */
-export function spreadsheetParts(result: Result, order: number[]): string[] {
-  const isNumber = result.columns.map(({ type }) => kindOf(type) === 'number');
-  const marked = (cell: Cell, i: number) => (cell === null || (isNumber[i] && /\d$/.test(cell)) ? cell : inert(cell));
+export function spreadsheetParts(result: Exported, order: number[]): string[] {
+  const marked = inertCells(result.columns);
   const line = (cells: Cell[]) => `${delimited(cells, ',')}\r\n`;
   const header = line(result.columns.map(({ name }) => inert(name)));
-  return ['\ufeff', header, ...order.map((row) => line(result.cells(row).map(marked)))];
+  return ['\ufeff', header, ...order.map((row) => line(marked(result.cells(row))))];
 }
 
 /** As to_json writes a value, except that a row stays text. */
@@ -63,7 +79,7 @@ function jsonOf(value: Cell | Elements, type: string): string {
 }
 
 /** An array of objects. The values are the server's own text, so numbers keep every digit. */
-export function jsonParts(result: Result, order: number[]): string[] {
+export function jsonParts(result: Exported, order: number[]): string[] {
   const keys = distinctNames(result.columns.map(({ name }) => name)).map((name) => JSON.stringify(name));
   const types = result.columns.map(({ type }) => type);
   const object = (row: number, n: number) => {

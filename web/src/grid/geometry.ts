@@ -32,7 +32,7 @@ function readEwkb(hex: string, out: Figure[]): void {
   }
 }
 
-interface GeoJson {
+export interface GeoJson {
   type: string;
   coordinates?: unknown[];
   geometries?: GeoJson[];

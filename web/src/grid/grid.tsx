@@ -2,20 +2,18 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Cell, Column } from '../api/result';
 import { count, oneLine, px } from '../lib/format';
+import type { Anchor } from '../ui/dialog';
 import { Icon } from '../ui/icon';
 import { useSize } from '../ui/layout';
 import { copyText, toast } from '../ui/toast';
-import { delimited } from './export';
+import { CheckAll, type CheckedState, CheckRow } from './checks';
+import { clipboardText } from './export';
+import { columnsOf, contains, type Place, range, rowsOf, type Selection } from './selection';
 import { kindOf } from './values';
 
 export interface Sort {
   column: number;
   descending: boolean;
-}
-
-export interface Place {
-  row: number;
-  column: number;
 }
 
 export interface Source {
@@ -27,21 +25,25 @@ export interface Source {
 interface Props extends Source {
   sort?: Sort;
   onSort?: (sort: Sort | undefined) => void;
-  /** Enter or a double click. */
-  onOpen?: (place: Place) => void;
-  onSelect?: (place: Place) => void;
+  /** Enter or a double click. `anchor` is where the cell is. */
+  onOpen?: (place: Place, anchor: Anchor) => void;
+  /** The state of the selection, if the caller keeps it. */
+  selected?: [Selection | undefined, (selection: Selection | undefined) => void];
+  /** The state of the checked rows. With it, each row has a checkbox. */
+  checked?: CheckedState;
+  /** Takes the place of copying, where `cells` does not have whole values. */
+  onCopy?: (rows: number[], columns: number[]) => void;
 }
 
 const ROW_PX = 28;
 const HEAD_PX = 44;
 const CHAR_PX = 7.5;
+const CHECKBOX_PX = 20;
 /** Browsers limit the height of an element. A longer result is mapped onto this height. */
 const HEIGHT_PX_MAX = 8_000_000;
 const COPIED_CELLS_MAX = 1_000_000;
 
 const clamp = (n: number, low: number, high: number) => Math.max(low, Math.min(high, n));
-const range = (from: number, to: number) => Array.from({ length: Math.max(0, to - from) }, (_, i) => from + i);
-const isBetween = (n: number, a: number, b: number) => n >= Math.min(a, b) && n <= Math.max(a, b);
 
 /** From rows all over the result. */
 function fittingWidths({ columns, rowCount, cells }: Source): number[] {
@@ -58,21 +60,27 @@ function nextSort(sort: Sort | undefined, column: number): Sort | undefined {
   return sort.descending ? undefined : { column, descending: true };
 }
 
-function copyRange(source: Source, a: Place, b: Place): void {
-  const [left, right] = [Math.min(a.column, b.column), Math.max(a.column, b.column) + 1];
-  const rows = range(Math.min(a.row, b.row), Math.max(a.row, b.row) + 1);
-  const size = rows.length * (right - left);
-  if (size > COPIED_CELLS_MAX) toast('Too many cells to copy. Export the result instead.', true);
-  else if (size === 1) copyText(source.cells(a.row)[left] ?? '');
-  else copyText(rows.map((row) => delimited(source.cells(row).slice(left, right), '\t')).join('\n'));
+function copy({ columns, cells, onCopy }: Props, selection: Selection): void {
+  const [rows, chosen] = [rowsOf(selection), columnsOf(selection)];
+  const part = <T,>(all: T[]) => all.slice(chosen[0]).slice(0, chosen.length);
+  if (rows.length * chosen.length > COPIED_CELLS_MAX) toast('Too many cells to copy. Export them instead.', true);
+  else if (onCopy) onCopy(rows, chosen);
+  else
+    copyText(
+      clipboardText(
+        part(columns),
+        rows.map((row) => part(cells(row))),
+      ),
+    );
 }
 
 export function Grid(props: Props) {
-  const { columns, rowCount, cells, sort, onSort, onOpen, onSelect } = props;
+  const { columns, rowCount, cells, sort, onSort, onOpen, checked } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const size = useSize(scroller);
   const [scroll, setScroll] = useState({ top: 0, left: 0 });
-  const [selection, setSelection] = useState<{ anchor: Place; focus: Place }>();
+  const ownSelected = useState<Selection>();
+  const [selection, setSelection] = props.selected ?? ownSelected;
   const [dragged, setDragged] = useState<Record<number, number>>({});
   const fitting = useMemo(() => fittingWidths(props), [columns, Math.floor(Math.log10(rowCount))]);
   const kinds = useMemo(() => columns.map(({ type }) => kindOf(type)), [columns]);
@@ -81,7 +89,7 @@ export function Grid(props: Props) {
     setSelection(undefined);
   }, [sort]);
 
-  const gutterPx = Math.ceil(count(rowCount).length * CHAR_PX) + 24;
+  const gutterPx = Math.ceil(count(rowCount).length * CHAR_PX) + 24 + (checked ? CHECKBOX_PX : 0);
   const edges = [gutterPx];
   const edge = (column: number) => edges[column] ?? 0;
   fitting.forEach((width, i) => edges.push(edge(i) + (dragged[i] ?? width)));
@@ -96,9 +104,16 @@ export function Grid(props: Props) {
     (i) => edge(i + 1) > scroll.left - 300 && edge(i) < scroll.left + size.width + 300,
   );
 
-  const select = (focus: Place, extend: boolean) => {
+  const topOf = (row: number) => HEAD_PX + row * ROW_PX - offsetPx;
+
+  const select = (focus: Place, extend: boolean) =>
     setSelection({ anchor: extend && selection ? selection.anchor : focus, focus });
-    onSelect?.(focus);
+
+  const open = (place: Place) => {
+    const left = edge(place.column);
+    const width = edge(place.column + 1) - left;
+    const { x = 0, y = 0 } = scroller.current?.getBoundingClientRect() ?? {};
+    onOpen?.(place, { left: x + Math.max(0, left - scroll.left), top: y + Math.max(0, topOf(place.row)), width });
   };
 
   const reveal = ({ row, column }: Place) =>
@@ -130,8 +145,8 @@ export function Grid(props: Props) {
       select(to, event.shiftKey);
       reveal(to);
     } else if (far && event.key === 'a') setSelection({ anchor: last, focus: { row: 0, column: 0 } });
-    else if (far && event.key === 'c' && selection) copyRange(props, selection.anchor, selection.focus);
-    else if (!far && event.key === 'Enter' && selection) onOpen?.(selection.focus);
+    else if (far && event.key === 'c' && selection) copy(props, selection);
+    else if (!far && event.key === 'Enter' && selection) open(selection.focus);
     else return;
     event.preventDefault();
   };
@@ -166,10 +181,6 @@ export function Grid(props: Props) {
   const cell = (place: Place, value: Cell) => {
     const { row, column } = place;
     const isFocus = selection?.focus.row === row && selection.focus.column === column;
-    const isSelected =
-      selection !== undefined &&
-      isBetween(row, selection.anchor.row, selection.focus.row) &&
-      isBetween(column, selection.anchor.column, selection.focus.column);
     return (
       <div
         key={column}
@@ -177,10 +188,10 @@ export function Grid(props: Props) {
         class={`${kinds[column] ?? ''} ${value === null ? 'null' : ''} ${isFocus ? 'focus' : ''}`}
         style={box(column)}
         aria-colindex={column + 1}
-        aria-selected={isSelected}
+        aria-selected={selection !== undefined && contains(selection, place)}
         onMouseDown={(event) => select(place, event.shiftKey)}
         onMouseEnter={(event) => event.buttons === 1 && selection && select(place, true)}
-        onDblClick={() => onOpen?.(place)}
+        onDblClick={() => open(place)}
       >
         {value === null ? 'NULL' : oneLine(value)}
       </div>
@@ -190,8 +201,9 @@ export function Grid(props: Props) {
   const line = (row: number) => {
     const values = cells(row);
     return (
-      <div key={row} role="row" aria-rowindex={row + 2} style={{ top: px(HEAD_PX + row * ROW_PX - offsetPx) }}>
+      <div key={row} role="row" aria-rowindex={row + 2} style={{ top: px(topOf(row)) }}>
         <div role="rowheader" class="gutter" style={{ width: px(gutterPx) }}>
+          {checked && <CheckRow state={checked} row={row} />}
           {count(row + 1)}
         </div>
         {inView.map((column) => cell({ row, column }, values[column] ?? null))}
@@ -213,7 +225,9 @@ export function Grid(props: Props) {
       <div class="grid-extent" style={{ width: px(edge(columns.length)), height: px(HEAD_PX + heightPx) }}>
         <div class="grid-view" style={{ height: px(Math.min(size.height, HEAD_PX + heightPx)) }}>
           <div role="row" class="grid-head" aria-rowindex={1}>
-            <div class="gutter" style={{ width: px(gutterPx) }} />
+            <div class="gutter" style={{ width: px(gutterPx) }}>
+              {checked && <CheckAll state={checked} rowCount={rowCount} />}
+            </div>
             {inView.map(head)}
           </div>
           {rows.map(line)}

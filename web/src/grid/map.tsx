@@ -5,8 +5,8 @@ import { Button, Field, Select } from '../ui/controls';
 import { type Figure, figuresOf, isSpatial } from './geometry';
 import type { Source } from './grid';
 
-const ROWS_MAX = 10_000;
-const CHARACTERS_MAX = 16_000_000;
+export const MAP_ROWS_MAX = 10_000;
+export const MAP_CHARS_MAX = 16_000_000;
 /** Of the drawing. Browsers compute in single precision, so the coordinates are scaled to it. */
 const SIDE = 1000;
 const WHOLE = { x: 0, y: 0, side: 1.06 * SIDE };
@@ -15,7 +15,7 @@ const CLASSES = ['point', 'line', 'area'];
 function drawingOf({ rowCount, cells }: Source, column: number) {
   const figures: (Figure & { row: number })[] = [];
   let readCount = 0;
-  for (let characters = 0; readCount < Math.min(rowCount, ROWS_MAX) && characters < CHARACTERS_MAX; readCount++) {
+  for (let characters = 0; readCount < Math.min(rowCount, MAP_ROWS_MAX) && characters < MAP_CHARS_MAX; readCount++) {
     const cell = cells(readCount)[column] ?? '';
     characters += cell.length;
     for (const figure of figuresOf(cell)) figures.push({ ...figure, row: readCount });

@@ -10,6 +10,7 @@ import { useStore } from '../lib/store';
 import { Button, Field, Input, Segments, Select } from '../ui/controls';
 import { Card, Failure, Meter } from '../ui/layout';
 import { toast } from '../ui/toast';
+import { Waiting } from '../ui/waiting';
 import { type Choices, OptionFields, parametersOf } from './options';
 import { Preview, type Report } from './preview';
 
@@ -137,6 +138,7 @@ export function Setup({ file, onDone }: { file: File; onDone: (report: Report) =
         <Destination value={destination} proposed={report?.table} onChange={setDestination} />
       </div>
       <Failure problem={problem ?? loading.problem} />
+      {loading.busy && !isNew && <Waiting waiter={{ text: `COPY ${table} (` }} advice="Cancel ends the import." />}
       <Card
         title="Preview"
         note={report && `${plural(report.columns.length, 'column')} · ${plural(report.rows, 'row')}`}

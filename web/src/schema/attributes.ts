@@ -4,6 +4,10 @@ export interface Attribute {
   type: string;
   /** The type below any domains, with its schema: `pg_catalog.bool`. */
   baseType: string;
+  /** The same type as a result names it: `boolean`. */
+  baseName: string;
+  /** No value of the type is long. */
+  hasFixedSize: boolean;
   /** The values of an enum. */
   labels: string[] | null;
   /** A composite type or a domain of an enum. Their polymorphic operators need operands of the base type. */
@@ -21,6 +25,7 @@ export interface Attribute {
 export const ATTRIBUTES = `
   select a.attname as name, format_type(a.atttypid, a.atttypmod) as type, a.attnotnull or t.typnotnull as "notNull",
          format('%s.%I', b.typnamespace::regnamespace, b.typname) as "baseType",
+         format_type(b.oid, null) as "baseName", b.typlen > 0 as "hasFixedSize",
          b.typtype = 'c' or b.typtype = 'e' and t.typtype = 'd' as "needsCast",
          (select json_agg(enumlabel order by enumsortorder) from pg_enum where enumtypid = b.oid) as labels,
          format('operator(%s.=)', case when b.typtype = 'b' and b.typcategory <> 'A'

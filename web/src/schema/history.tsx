@@ -4,6 +4,8 @@ import type { Relation } from '../api/catalog';
 import { members } from '../api/events';
 import { useRows } from '../api/hooks';
 import type { Task } from '../api/task';
+import { isSpatial } from '../grid/geometry';
+import { geoJsonText } from '../grid/geometry_text';
 import { count, dateTime, oneLine, plural } from '../lib/format';
 import { literal, qualified } from '../lib/sql';
 import { Button, Field, Select } from '../ui/controls';
@@ -50,6 +52,10 @@ function Values({ change, attributes }: { change: Change; attributes: Attribute[
   if (change.op === 'schema') return <span class="muted">The table's definition has changed.</span>;
   const names = [...new Set([...attributes.map(({ name }) => name), ...before.keys(), ...after.keys()])];
   const isKey = (name: string) => attributes.some((a) => a.isKey && a.name === name);
+  const shown = (name: string, json = '') => {
+    const isGeometry = attributes.some((a) => a.name === name && isSpatial({ type: a.baseName }));
+    return oneLine(isGeometry ? geoJsonText(json) : json, 80);
+  };
   return (
     <div class="wrapped values">
       {names.map((name) => {
@@ -58,8 +64,8 @@ function Values({ change, attributes }: { change: Change; attributes: Attribute[
         if ((old ?? now) === undefined || (change.op === 'update' && !isChanged && !isKey(name))) return null;
         return (
           <span key={name}>
-            <span class="muted">{oneLine(name)}</span> {isChanged && <del>{oneLine(old ?? '', 80)}</del>}{' '}
-            <code>{oneLine(now ?? old ?? '', 80)}</code>
+            <span class="muted">{oneLine(name)}</span> {isChanged && <del>{shown(name, old)}</del>}{' '}
+            <code>{shown(name, now ?? old)}</code>
           </span>
         );
       })}

@@ -14,7 +14,7 @@ import { Definition } from './objects/definition';
 import { RelationLink, rootOf, useRelations } from './relations';
 import type { Viewer } from './rows/read';
 import { Rows } from './rows/rows';
-import type { Match } from './rows/statements';
+import type { Match } from './rows/select';
 import { Structure } from './structure';
 import { type Summary, SUMMARY } from './summary';
 

@@ -1,18 +1,29 @@
 // Modal dialogs. The browser's own element keeps the focus inside and closes on Escape.
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { useAction, useLoad } from '../api/hooks';
-import { type Blocker, Task } from '../api/task';
+import { useAction } from '../api/hooks';
+import { Task } from '../api/task';
+import { px } from '../lib/format';
 import { Button } from './controls';
 import { Failure } from './layout';
+import { Waiting } from './waiting';
+
+/** A rectangle of the window, in pixels. */
+export interface Anchor {
+  left: number;
+  top: number;
+  width: number;
+}
 
 interface ModalProps {
   title: string;
+  /** What the dialog is to cover. Without it, the dialog is in the middle of the window. */
+  anchor?: Anchor;
   onClose: () => void;
   children: ComponentChildren;
 }
 
-export function Modal({ title, onClose, children, kind }: ModalProps & { kind?: 'wide' | 'palette' }) {
+export function Modal({ title, onClose, children, kind, anchor }: ModalProps & { kind?: 'wide' | 'palette' }) {
   const ref = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -21,16 +32,17 @@ export function Modal({ title, onClose, children, kind }: ModalProps & { kind?: 
     (find('[autofocus]:enabled') ?? find('input:enabled, textarea:enabled, select'))?.focus();
     return () => dialog?.close(); // gives the focus back
   }, []);
+  const place = anchor && { '--left': px(anchor.left), '--top': px(anchor.top), '--width': px(anchor.width) };
   return (
-    <dialog ref={ref} class={kind} aria-label={title} onClose={onClose}>
+    <dialog ref={ref} class={anchor ? 'anchored' : kind} style={place} aria-label={title} onClose={onClose}>
       {children}
     </dialog>
   );
 }
 
-export function Dialog({ title, onClose, children, wide }: ModalProps & { wide?: boolean }) {
+export function Dialog({ title, onClose, children, wide, anchor }: ModalProps & { wide?: boolean }) {
   return (
-    <Modal title={title} onClose={onClose} kind={wide ? 'wide' : undefined}>
+    <Modal title={title} anchor={anchor} onClose={onClose} kind={wide ? 'wide' : undefined}>
       <header>
         <h2>{title}</h2>
         <Button icon="close" kind="quiet" title="Close" onClick={onClose} />
@@ -40,35 +52,11 @@ export function Dialog({ title, onClose, children, wide }: ModalProps & { wide?:
   );
 }
 
-const BLOCKERS_EVERY_MS = 700;
-
-function blockerText({ pid, role, application, state }: Blocker): string {
-  if (pid === 0) return 'a prepared transaction';
-  const facts = [role, application, state].filter(Boolean).join(', ');
-  return facts === '' ? `session ${pid}` : `session ${pid} (${facts})`;
-}
-
-/** Tells why a task has not ended. It shows nothing, and asks nothing, for one that ends at once. */
-function Waiting({ task }: { task: Task }) {
-  const isFirst = useRef(true);
-  const load = async (signal: AbortSignal) => {
-    if (!isFirst.current) return task.blockers(signal).catch(() => []);
-    isFirst.current = false;
-    return undefined;
-  };
-  const { value: blockers } = useLoad(load, [task], BLOCKERS_EVERY_MS);
-  if (!blockers) return null;
-  return (
-    <p class="waiting" role="status">
-      {blockers.length > 0 ? `Waiting for a lock of ${blockers.map(blockerText).join(' and ')}.` : 'Still running.'}{' '}
-      Closing this dialog cancels the action.
-    </p>
-  );
-}
-
 interface FormProps extends ModalProps {
   verb: string;
   isDangerous?: boolean;
+  /** The action cannot be started yet. */
+  disabled?: boolean;
   wide?: boolean;
   /**
    * The dialog closes when this succeeds, and shows the error when it fails. It must send its requests through `task`,
@@ -77,23 +65,25 @@ interface FormProps extends ModalProps {
   action: (task: Task) => Promise<unknown>;
 }
 
-export function FormDialog({ verb, isDangerous, action, children, ...dialog }: FormProps) {
+export function FormDialog({ verb, isDangerous, disabled, action, children, ...dialog }: FormProps) {
   const { busy, problem, start } = useAction();
   const [task] = useState(() => new Task());
   useLayoutEffect(() => () => task.cancel(), [task]);
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!busy) start(() => action(task).then(dialog.onClose));
+    if (!busy && !disabled) start(() => action(task).then(dialog.onClose));
   };
   return (
     <Dialog {...dialog}>
       <form onSubmit={submit}>
         <div class="dialog-body">{children}</div>
         <Failure problem={problem} />
-        {busy && <Waiting task={task} />}
+        {busy && (
+          <Waiting waiter={{ text: task.mark }} advice="Closing this dialog cancels the action." saysIfRunning />
+        )}
         <footer>
           <Button onClick={dialog.onClose}>Close</Button>
-          <Button submits kind={isDangerous ? 'danger' : 'primary'} disabled={busy}>
+          <Button submits kind={isDangerous ? 'danger' : 'primary'} disabled={busy || disabled}>
             {verb}
           </Button>
         </footer>

@@ -1,28 +1,24 @@
 // Links from a row along foreign keys, in both directions.
 //
 // A link is #/schema/SCHEMA/TABLE/COLUMN/VALUE/... It holds no SQL, so a link that somebody sends cannot run any.
-import type { Relation } from '../../api/catalog';
-import { useRows } from '../../api/hooks';
-import type { Cell } from '../../api/result';
 import { oneLine } from '../../lib/format';
 import { href } from '../../shell/router';
 import { Icon } from '../../ui/icon';
 import { Failure } from '../../ui/layout';
 import type { Attribute } from '../attributes';
-import { type ForeignKey, foreignKeysQuery } from '../foreign_keys';
-import { ancestorsOf, shortName, useRelations } from '../relations';
-import type { Match } from './statements';
+import type { ForeignKey } from '../foreign_keys';
+import { shortName, useRelations } from '../relations';
+import type { References } from './references';
+import type { Match } from './select';
+import type { Row } from './shape';
 
 export const matchOf = (parts: string[]): Match =>
   parts.flatMap((name, i): Match => (i % 2 === 0 && name !== '' ? [[name, parts[i + 1] ?? '']] : []));
 
-const KEYS = foreignKeysQuery('conrelid = any ($1::oid[]) or confrelid = any ($1::oid[])');
-
-export function RowLinks({ relation, columns, row }: { relation: Relation; columns: Attribute[]; row?: Cell[] }) {
+export function RowLinks({ references, columns, row }: { references: References; columns: Attribute[]; row?: Row }) {
   const relations = useRelations();
-  const own = [relation, ...ancestorsOf(relation, relations)].map(({ oid }) => oid);
-  const { rows: keys, problem } = useRows<ForeignKey>(KEYS, [`{${own.join()}}`]);
-  if (!keys?.length) return <Failure problem={problem} />;
+  const { outgoing, incoming, problem } = references;
+  if (outgoing.length + incoming.length === 0) return <Failure problem={problem} />;
   const values = new Map(columns.map(({ name }, i) => [name, row?.[i]]));
 
   const link = (key: ForeignKey, isOutgoing: boolean) => {
@@ -46,8 +42,8 @@ export function RowLinks({ relation, columns, row }: { relation: Relation; colum
   return (
     <div class="row-links" role="group" aria-label="Related rows">
       <span class="muted">{row ? 'Related rows' : 'Select a row'}</span>
-      {keys.filter(({ from }) => own.includes(from)).map((key) => link(key, true))}
-      {keys.filter(({ to }) => own.includes(to)).map((key) => link(key, false))}
+      {outgoing.map((key) => link(key, true))}
+      {incoming.map((key) => link(key, false))}
     </div>
   );
 }

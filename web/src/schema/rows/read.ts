@@ -4,7 +4,8 @@ import { execute, executeForUser, OWN_MARK } from '../../api/client';
 import type { Cell } from '../../api/result';
 import { literal, qualified } from '../../lib/sql';
 import type { Attribute } from '../attributes';
-import { type Match, type RowShape, type Selection, selectRows } from './statements';
+import { type Match, type RowQuery, selectRows } from './select';
+import { type Row, rowOf, type RowShape } from './shape';
 
 /** Another role, with the settings that its application would make. */
 export interface Viewer {
@@ -17,6 +18,8 @@ interface Access {
   hidden: string[];
   /** The policies that apply to the role's SELECT, or null if row-level security does not restrict the role. */
   policies: string[] | null;
+  /** The names of the columns that foreign keys start from or lead to. */
+  linked: string[];
   mayReadSystemColumns: boolean;
   /** By INHERITS. A primary key is not unique among those. */
   hasChildren: boolean;
@@ -25,8 +28,10 @@ interface Access {
 }
 
 export interface Contents extends RowShape, Access {
-  rows: Cell[][];
-  /** Whether a statement can find exactly one of these rows again. */
+  rows: Row[];
+  /** What the rows were read with. */
+  source: RowSource;
+  query: RowQuery;
   isEditable: boolean;
 }
 
@@ -34,6 +39,9 @@ const accessQuery = (oid: string) => `
   select to_json(access) from (
     select array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
                  and not has_column_privilege(attrelid, attnum, 'select') order by attnum) as hidden,
+           array(select attname from pg_constraint join pg_attribute on attrelid = c.oid
+                 where contype = 'f' and (conrelid = c.oid and attnum = any (conkey)
+                                          or confrelid = c.oid and attnum = any (confkey))) as linked,
            case when row_security_active(c.oid) then
              array(select polname from pg_policy where polrelid = c.oid and polcmd in ('r', '*')
                    and exists (select from unnest(polroles) r where case r when 0 then true else pg_has_role(r, 'usage') end)
@@ -48,18 +56,11 @@ const setLocal = (name: string, value: string): string =>
   `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `;
 
 /** All of it ends with the request's transaction. The settings come first, so that none can undo the rest. */
-function prologue(viewer: Viewer | undefined): string {
+export function prologue(viewer: Viewer | undefined): string {
   const settings: Viewer['settings'] = viewer ? [...viewer.settings, ['role', viewer.role]] : [];
   return (
     settings.map(([name, value]) => setLocal(name, value)).join('') + setLocal('transaction_read_only', 'on') + OWN_MARK
   );
-}
-
-/** Undefined if a row cannot be found again. */
-function locatorsOf(attributes: Attribute[], access: Access): RowShape['locators'] | undefined {
-  const key = attributes.filter(({ isKey }) => isKey);
-  if (key.length > 0 && !access.hasChildren && !key.some(({ name }) => access.hidden.includes(name))) return [];
-  return access.mayReadSystemColumns && !access.isSharded ? ['tableoid', 'ctid'] : undefined;
 }
 
 export interface RowSource {
@@ -72,17 +73,34 @@ export interface RowSource {
 export const isWritable = ({ relation, viewer }: RowSource): boolean =>
   isTable(relation) && !relation.isSystem && !viewer;
 
-export async function readRows(source: RowSource, selection: Selection, signal: AbortSignal): Promise<Contents> {
+function identityOf(source: RowSource, access: Access): RowShape['identity'] {
+  const key = source.attributes.filter(({ isKey }) => isKey);
+  if (key.length > 0 && !access.hasChildren && !key.some(({ name }) => access.hidden.includes(name))) return 'key';
+  return isWritable(source) && access.mayReadSystemColumns && !access.isSharded ? 'ctid' : 'none';
+}
+
+export async function readRows(source: RowSource, query: RowQuery, signal: AbortSignal): Promise<Contents> {
   const { relation, attributes, match, viewer } = source;
   const answer = await execute(prologue(viewer) + accessQuery(relation.oid), [], signal);
   const access = answer.rows[0]?.[0] as Access | undefined;
   if (!access) throw new Error('This relation has been dropped.');
-  const locators = isWritable(source) ? locatorsOf(attributes, access) : undefined;
-  const shape = {
+  const shape: RowShape = {
     table: qualified(relation.schema, relation.name),
     columns: attributes.filter(({ name }) => !access.hidden.includes(name)),
-    locators: locators ?? [],
+    identity: identityOf(source, access),
+    linked: access.linked,
   };
-  const { rows } = await executeForUser(prologue(viewer) + selectRows(shape, match, selection), [], signal);
-  return { ...access, ...shape, rows: rows as Cell[][], isEditable: locators !== undefined };
+  const { rows } = await executeForUser(prologue(viewer) + selectRows(shape, match, query), [], signal);
+  const isEditable = isWritable(source) && shape.identity !== 'none';
+  return {
+    ...access,
+    ...shape,
+    rows: (rows as Cell[][]).map((cells) => rowOf(shape, cells)),
+    source,
+    query,
+    isEditable,
+  };
 }
+
+export const rowsAt = ({ rows }: Contents, indexes: number[]): Row[] =>
+  indexes.map((i) => rows[i]).filter((row) => row !== undefined);

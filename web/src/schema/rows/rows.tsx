@@ -1,101 +1,133 @@
-// The rows of a relation, filtered and sorted by the server.
+// The rows of a relation, filtered and sorted by the server, and the commands on them.
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { isTable } from '../../api/catalog';
 import { useLoad } from '../../api/hooks';
-import type { Cell } from '../../api/result';
-import { Grid, type Place } from '../../grid/grid';
-import { ValueDialog } from '../../grid/value_dialog';
-import { count, oneLine, plural } from '../../lib/format';
+import { Grid } from '../../grid/grid';
+import type { Place } from '../../grid/selection';
+import { count, plural } from '../../lib/format';
 import { qualified } from '../../lib/sql';
-import { href } from '../../shell/router';
-import { Button, Input } from '../../ui/controls';
-import { Icon } from '../../ui/icon';
+import { Button, Segments } from '../../ui/controls';
+import type { Anchor } from '../../ui/dialog';
 import { Empty, Failure, Spinner } from '../../ui/layout';
+import { useChoice } from './choice';
+import { Condition } from './condition';
+import { copyCells } from './copy';
+import { DeleteDialog } from './delete_dialog';
+import { ExportDialog } from './export_dialog';
 import { RowLinks } from './links';
-import { type Contents, isWritable, readRows, type RowSource, type Viewer } from './read';
-import { DeleteDialog, RowDialog } from './row_dialog';
-import type { RowShape, Selection } from './statements';
+import { WholeValueDialog } from './long_value';
+import { type Contents, isWritable, readRows, rowsAt, type RowSource, type Viewer } from './read';
+import { useReferences } from './references';
+import { Restrictions } from './restrictions';
+import { RowDialog } from './row_dialog';
+import { RowMap } from './row_map';
+import type { RowQuery } from './select';
+import { isGeometry, type Row, type RowShape, shownRow } from './shape';
 import { ViewerBanner, ViewerDialog } from './viewer';
 
 const FIRST_ROWS = 1000;
 const ROWS_MAX = 100_000;
 
-type RowAction = 'edit' | 'delete' | 'value';
-type Opened =
-  { kind: 'insert' } | { kind: 'viewer' } | { kind: RowAction; shape: RowShape; row: Cell[]; column: number };
+const VIEWS = [
+  [false, 'Grid'],
+  [true, 'Map'],
+] as const;
 
-/** Says why rows or columns are missing. */
-function Restrictions({ contents: { policies, hidden }, saysIfNone }: { contents: Contents; saysIfNone: boolean }) {
-  const notes = [
-    policies === null && saysIfNone && 'Row-level security does not restrict this role here.',
-    policies?.length === 0 && 'No policy lets this role read rows.',
-    policies?.length && `Policies that apply: ${oneLine(policies.join(', '))}.`,
-    hidden.length > 0 && `Columns that this role may not read: ${oneLine(hidden.join(', '))}.`,
-  ].filter(Boolean);
-  return notes.length > 0 ? <p class="row-note muted">{notes.join(' ')}</p> : null;
-}
+/** A dialog keeps the rows that it was opened with, whatever is loaded afterwards. */
+type Opened =
+  | { kind: 'insert' | 'viewer' }
+  | { kind: 'export'; contents: Contents }
+  | { kind: 'delete'; contents: Contents; rows: Row[] }
+  | { kind: 'edit' | 'value'; contents: Contents; row: Row; column: number; anchor?: Anchor };
 
 export function Rows({ onViewer, ...source }: RowSource & { onViewer: (viewer: Viewer | undefined) => void }) {
   const { relation, attributes, match, viewer } = source;
-  const [typed, setTyped] = useState('');
-  const [view, setView] = useState<Selection>({ filter: '', limit: FIRST_ROWS });
+  const [query, setQuery] = useState<RowQuery>({ filter: '', limit: FIRST_ROWS });
+  // One row more tells whether there are more.
   const { value: contents, problem } = useLoad(
-    (signal) => readRows(source, { ...view, limit: view.limit + 1 }, signal),
-    [view],
+    (signal) => readRows(source, { ...query, limit: query.limit + 1 }, signal),
+    [query],
   );
-  const [selected, setSelected] = useState<Place>();
-  const [opened, setOpened] = useState<Opened>();
+  const references = useReferences(relation);
   const rows = contents?.rows ?? [];
-  const selectedRow = selected && rows[selected.row];
-  const hasMore = rows.length > view.limit;
+  const rowCount = Math.min(rows.length, contents ? contents.query.limit - 1 : 0);
+  const { selection, select, checked, chosen } = useChoice(contents, rowCount);
+  const [opened, setOpened] = useState<Opened>();
+  const [showsMap, setShowsMap] = useState(false);
 
-  const change = (part: Partial<Selection> = {}) => {
-    setView({ ...view, ...part });
-    if ('sort' in part) setSelected(undefined); // as the grid does
+  const reload = (change: Partial<RowQuery> = {}) => setQuery({ ...query, ...change });
+  const open = ({ row: index, column }: Place, anchor?: Anchor) => {
+    const row = rows[index];
+    if (!contents || !row) return;
+    const isReadOnly = !contents.isEditable || (anchor && contents.columns[column]?.isGenerated);
+    setOpened({ kind: isReadOnly ? 'value' : 'edit', contents, row, column, anchor });
   };
-  const open = (kind: RowAction, place: Place | undefined) => {
-    const row = place && rows[place.row];
-    if (contents && row) setOpened({ kind, shape: contents, row, column: place.column });
-  };
-  const applyFilter = (event: Event) => {
-    event.preventDefault();
-    change({ filter: typed, limit: FIRST_ROWS });
-  };
-  const onClose = () => setOpened(undefined);
-  const dialog = { onChanged: change, onClose };
-  const openedColumn = opened?.kind === 'value' && opened.shape.columns[opened.column];
-  const table = qualified(relation.schema, relation.name);
 
+  const dialog = (of: Opened): ComponentChildren => {
+    const onClose = () => setOpened(undefined);
+    const writing = { foreignKeys: references.outgoing, onChanged: () => reload(), onClose };
+    switch (of.kind) {
+      case 'viewer':
+        return <ViewerDialog oid={relation.oid} viewer={viewer} onViewer={onViewer} onClose={onClose} />;
+      case 'export':
+        return <ExportDialog contents={of.contents} onClose={onClose} />;
+      case 'insert': {
+        // A role may be allowed to insert what it may not read.
+        const table = qualified(relation.schema, relation.name);
+        const shape: RowShape = { table, columns: attributes, identity: 'none', linked: [] };
+        return <RowDialog {...writing} shape={shape} />;
+      }
+      case 'edit':
+        return <RowDialog {...writing} shape={of.contents} edited={of} />;
+      case 'delete': {
+        const onChanged = () => {
+          select(undefined);
+          reload();
+        };
+        return <DeleteDialog {...of} onChanged={onChanged} onClose={onClose} />;
+      }
+      case 'value': {
+        const attribute = of.contents.columns[of.column];
+        return attribute && <WholeValueDialog {...of} attribute={attribute} onClose={onClose} />;
+      }
+    }
+  };
+
+  const [only] = chosen.length === 1 ? chosen : [];
   return (
     <>
       <div class="bar row-tools">
-        <form class="where" onSubmit={applyFilter}>
-          <code class="sql-keyword">where</code>
-          {match.length > 0 && (
-            <a class="chip" title="Show all rows" href={href('schema', relation.schema, relation.name)}>
-              <code>{match.map(([name, value]) => oneLine(`${name} = ${value}`, 60)).join(', ')}</code>
-              <Icon name="close" />
-            </a>
-          )}
-          <Input label="Condition" placeholder="a condition, then Enter" value={typed} onChange={setTyped} />
-        </form>
-        <Button icon="refresh" kind="quiet" title="Reload" onClick={change} />
-        {contents?.isEditable && (
+        <Condition source={source} onApply={(filter) => reload({ filter, limit: FIRST_ROWS })} />
+        {contents?.columns.some(isGeometry) && (
+          <Segments label="Show as" options={VIEWS} value={showsMap} onChange={setShowsMap} />
+        )}
+        <Button icon="refresh" kind="quiet" title="Reload" onClick={reload} />
+        <Button
+          icon="download"
+          kind="quiet"
+          title="Export rows"
+          disabled={!contents}
+          onClick={() => setOpened(contents && { kind: 'export', contents })}
+        />
+        {contents?.isEditable && !showsMap && (
           <>
             <Button
               icon="edit"
               kind="quiet"
               title="Edit row"
-              disabled={!selectedRow}
-              onClick={() => open('edit', selected)}
+              disabled={only === undefined}
+              onClick={() => open({ row: only ?? 0, column: selection?.focus.column ?? 0 })}
             />
             <Button
               icon="trash"
               kind="quiet"
               title="Delete row"
-              disabled={!selectedRow}
-              onClick={() => open('delete', selected)}
-            />
+              disabled={chosen.length === 0}
+              onClick={() => setOpened({ kind: 'delete', contents, rows: rowsAt(contents, chosen) })}
+            >
+              {chosen.length > 1 ? `Delete ${plural(chosen.length, 'row')}` : undefined}
+            </Button>
           </>
         )}
         <Button icon="users" onClick={() => setOpened({ kind: 'viewer' })}>
@@ -111,47 +143,49 @@ export function Rows({ onViewer, ...source }: RowSource & { onViewer: (viewer: V
       {contents && <Restrictions contents={contents} saysIfNone={viewer !== undefined && isTable(relation)} />}
       <Failure problem={problem} />
       {!contents && !problem && <Spinner />}
-      {contents && rows.length === 0 && (
-        <Empty icon="table" title={view.filter || match.length > 0 ? 'No row meets the condition' : 'No rows'} />
+      {contents && rowCount === 0 && (
+        <Empty icon="table" title={query.filter || match.length > 0 ? 'No row meets the condition' : 'No rows'} />
       )}
-      {contents && rows.length > 0 && (
+      {contents && rowCount > 0 && (
         <>
-          <Grid
-            columns={contents.columns}
-            rowCount={Math.min(rows.length, view.limit)}
-            cells={(row) => rows[row] ?? []}
-            sort={view.sort}
-            onSort={(sort) => change({ sort })}
-            onSelect={setSelected}
-            onOpen={(place) => open(contents.isEditable ? 'edit' : 'value', place)}
-          />
-          <RowLinks relation={relation} columns={contents.columns} row={rows.length === 1 ? rows[0] : selectedRow} />
+          {showsMap ? (
+            <RowMap contents={contents} rowCount={rowCount} />
+          ) : (
+            <>
+              <Grid
+                columns={contents.columns}
+                rowCount={rowCount}
+                cells={(row) => shownRow(contents, rows[row])}
+                sort={query.sort}
+                onSort={(sort) => reload({ sort })}
+                selected={[selection, select]}
+                checked={contents.isEditable ? checked : undefined}
+                onOpen={open}
+                onCopy={(indexes, columns) => copyCells(contents, indexes, columns)}
+              />
+              <RowLinks
+                references={references}
+                columns={contents.columns}
+                row={rowCount === 1 ? rows[0] : selection && rows[selection.focus.row]}
+              />
+            </>
+          )}
           <div class="bar foot muted">
-            {hasMore ? `The first ${count(view.limit)} rows` : plural(rows.length, 'row')}
-            {hasMore && view.limit < ROWS_MAX && (
-              <Button kind="quiet" onClick={() => change({ limit: view.limit * 10 })}>
-                Load {count(view.limit * 10)}
+            {rows.length > rowCount ? `The first ${count(rowCount)} rows` : plural(rowCount, 'row')}
+            {rows.length > rowCount && rowCount < ROWS_MAX && (
+              <Button kind="quiet" onClick={() => reload({ limit: rowCount * 10 })}>
+                Load {count(rowCount * 10)}
               </Button>
             )}
             <span class="actions">
               {contents.isEditable
-                ? 'Double-click a row to edit it.'
+                ? !showsMap && 'Double-click a cell to edit it.'
                 : isWritable(source) && 'Editing these rows needs a primary key that you may read.'}
             </span>
           </div>
         </>
       )}
-      {opened?.kind === 'viewer' && (
-        <ViewerDialog oid={relation.oid} viewer={viewer} onViewer={onViewer} onClose={onClose} />
-      )}
-      {opened?.kind === 'insert' && <RowDialog {...dialog} shape={{ table, columns: attributes, locators: [] }} />}
-      {opened?.kind === 'edit' && (
-        <RowDialog {...dialog} shape={opened.shape} row={opened.row} focused={opened.column} />
-      )}
-      {opened?.kind === 'delete' && <DeleteDialog {...dialog} shape={opened.shape} row={opened.row} />}
-      {openedColumn && (
-        <ValueDialog column={openedColumn} value={opened.row[opened.column] ?? null} onClose={onClose} />
-      )}
+      {opened && dialog(opened)}
     </>
   );
 }

@@ -1,10 +1,10 @@
 // The field for one value of a row, with the input that suits its type.
-import type { ComponentType } from 'preact';
-import { useRef } from 'preact/hooks';
+import type { ComponentChildren, ComponentType } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { oneLine } from '../../lib/format';
 import { Button } from '../../ui/controls';
 import type { Attribute } from '../attributes';
-import { DEFAULT, type Draft } from './statements';
+import { DEFAULT, type Draft } from './write';
 import { applyTyping, dayOf, indentJson, isJson, withDay, withLineFeeds } from './text_edits';
 
 interface Props {
@@ -14,6 +14,8 @@ interface Props {
   value: Draft;
   isFocused: boolean;
   onChange: (value: Draft) => void;
+  /** Buttons beside the input. */
+  children?: ComponentChildren;
 }
 
 const LINES_MAX = 10;
@@ -29,8 +31,12 @@ function placeholderOf({ attribute, value }: Props): string {
 function TextInput(props: Props) {
   const { attribute, initial, value, isFocused, onChange } = props;
   const shown = withLineFeeds(textOf(value));
+  const area = useRef<HTMLTextAreaElement>(null);
+  // The field of a long value appears after its dialog has opened.
+  useLayoutEffect(() => (isFocused ? area.current?.focus() : undefined), []);
   return (
     <textarea
+      ref={area}
       aria-label={attribute.name}
       autofocus={isFocused}
       rows={Math.min(LINES_MAX, Math.max(shown.split('\n', LINES_MAX).length, Math.ceil(shown.length / LINE_CHARS)))}
@@ -38,8 +44,8 @@ function TextInput(props: Props) {
       disabled={attribute.isGenerated}
       placeholder={placeholderOf(props)}
       value={shown}
-      onInput={({ currentTarget: area }) =>
-        onChange(applyTyping(textOf(initial), textOf(value), area.value, area.selectionEnd))
+      onInput={({ currentTarget: typed }) =>
+        onChange(applyTyping(textOf(initial), textOf(value), typed.value, typed.selectionEnd))
       }
       onKeyDown={(event) => {
         if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
@@ -121,6 +127,15 @@ function inputOf({ isGenerated, labels, baseType }: Attribute): ComponentType<Pr
   return labels ? ChoiceInput : (INPUTS[baseType.replaceAll('"', '')] ?? TextInput);
 }
 
+export function ValueName({ attribute }: { attribute: Attribute }) {
+  return (
+    <div class="value-name" title={attribute.comment ?? undefined}>
+      <b>{oneLine(attribute.name)}</b>
+      <span class="muted">{attribute.type}</span>
+    </div>
+  );
+}
+
 export function ValueField(props: Props) {
   const { attribute, initial, value, onChange } = props;
   const Input = inputOf(attribute);
@@ -140,12 +155,10 @@ export function ValueField(props: Props) {
   );
   return (
     <div class={`value-field ${value === initial ? '' : 'changed'}`}>
-      <div class="value-name" title={attribute.comment ?? undefined}>
-        <b>{oneLine(attribute.name)}</b>
-        <span class="muted">{attribute.type}</span>
-      </div>
+      <ValueName attribute={attribute} />
       <div class="value-input">
         <Input {...props} />
+        {props.children}
       </div>
       <div class="value-states">
         {attribute.isGenerated ? (

@@ -1,0 +1,94 @@
+// What foreign keys do to other rows when rows are deleted.
+//
+// The rows that reference the deleted ones are counted. What a cascade leads to beyond those is read from the catalog
+// alone, so it may name a table that loses no row, but it leaves none out.
+import { select } from '../../api/client';
+import { ident } from '../../lib/sql';
+import { type ForeignKey, foreignKeysQuery } from '../foreign_keys';
+import type { Contents } from './read';
+import { anyOfRows, equality, type Row } from './shape';
+import { withParams } from './write';
+
+export interface Reference extends ForeignKey {
+  /** The referencing table, as a statement names it. */
+  table: string;
+  /** As in pg_constraint: no action, restrict, cascade, set null or set default. */
+  onDelete: 'a' | 'r' | 'c' | 'n' | 'd';
+  /** Whether the role can read all rows of that table. A cascade also deletes those that it cannot. */
+  isCountable: boolean;
+}
+
+/** Gives the foreign keys that can reference a row of the table with this OID. */
+export type Graph = (table: string) => Reference[];
+
+export interface Effect {
+  key: Reference;
+  /** Of the referencing rows, if known. Counting stops above COUNT_MAX. */
+  count?: number;
+  /** The key whose cascade leads to this one. */
+  through?: Reference;
+}
+
+export const COUNT_MAX = 10_000;
+
+const REFERENCES = `
+  select k.*, c.oid::regclass::text as table, rule.confdeltype as "onDelete",
+         has_schema_privilege(c.relnamespace, 'usage') and has_table_privilege(c.oid, 'select')
+           and not row_security_active(c.oid) as "isCountable"
+  from (${foreignKeysQuery()}) k join pg_constraint rule on rule.oid = k.oid join pg_class c on c.oid = k.from
+  order by c.relname, k.name`;
+
+const INHERITANCE = 'select inhrelid as child, inhparent as parent from pg_inherits';
+
+function grouped<K, V>(pairs: [K, V][]): (key: K) => V[] {
+  const groups = new Map(pairs.map(([key]): [K, V[]] => [key, []]));
+  for (const [key, value] of pairs) groups.get(key)?.push(value);
+  return (key) => groups.get(key) ?? [];
+}
+
+export async function readGraph(signal: AbortSignal): Promise<Graph> {
+  const [keys, links] = await Promise.all([
+    select<Reference>(REFERENCES, [], signal),
+    select<{ child: string; parent: string }>(INHERITANCE, [], signal),
+  ]);
+  const keysTo = grouped(keys.map((key) => [key.to, key]));
+  const parents = grouped(links.map(({ child, parent }) => [child, parent]));
+  const children = grouped(links.map(({ child, parent }) => [parent, child]));
+  const all = (next: typeof parents, table: string): string[] => next(table).flatMap((t) => [t, ...all(next, t)]);
+  // A row of a table may be in one of its partitions, and is also a row of the tables above.
+  return (table) => [...new Set([table, ...all(parents, table), ...all(children, table)])].flatMap(keysTo);
+}
+
+/** Counts the other rows that reference `rows` by `key`. Undefined if the role cannot see them all. */
+export async function countReferencing(contents: Contents, rows: Row[], key: Reference, signal: AbortSignal) {
+  const pairs = key.toColumns.flatMap((name, i) => {
+    const attribute = contents.columns.find((candidate) => candidate.name === name);
+    return attribute ? equality(attribute, `r.${ident(key.fromColumns[i] ?? '')}`) : [];
+  });
+  if (!key.isCountable || pairs.length < key.toColumns.length) return undefined;
+  const { query, params } = withParams((param) => {
+    const isDeleted = anyOfRows(contents, rows, param);
+    const isOwn = key.from === contents.source.relation.oid;
+    const others = isOwn ? `(select * from ${key.table} t where not (${isDeleted}))` : key.table;
+    return `select count(*) from (
+              select from ${others} r
+              where exists (select from ${contents.table} t where ${[isDeleted, ...pairs].join(' and ')})
+              limit ${COUNT_MAX + 1}) referencing`;
+  });
+  return (await select<{ count: number }>(query, params, signal))[0]?.count;
+}
+
+/** `counts` has what is known of the keys that lead to `table`, by their OIDs. */
+export function effectsOf(graph: Graph, table: string, counts: ReadonlyMap<string, number | undefined>): Effect[] {
+  const direct = graph(table).map((key): Effect => ({ key, count: counts.get(key.oid) }));
+  const effects = direct.filter(({ count }) => count !== 0);
+  const followed = new Set<string>();
+  // The loop also visits what it appends. Each key is appended once, so a cycle ends.
+  for (const { key: through } of effects) {
+    for (const key of through.onDelete === 'c' ? graph(through.from) : []) {
+      if (!followed.has(key.oid)) effects.push({ key, through });
+      followed.add(key.oid);
+    }
+  }
+  return effects;
+}

@@ -1,0 +1,72 @@
+// Runs of several statements in the SQL editor, and runs that wait for a lock.
+import assert from 'node:assert/strict';
+import type { Page } from 'playwright-core';
+import { button, consoleTest, eventually, expectCopy, gridRow, screenshot, sql, whileLocked } from './browser';
+import { editorTest, run, runAll } from './typing';
+
+const steps = (page: Page) => page.getByRole('group', { name: 'Statements' }).getByRole('button');
+const outcomes = (page: Page) => () => steps(page).locator('> :last-child').allTextContents();
+
+editorTest(
+  "Run all shows each statement's result",
+  'create table chore as select generate_series(1, 7) n',
+  async (page) => {
+    await runAll(
+      page,
+      `delete from chore where n > 2;;\nselect '=1;' as a, -1.5::numeric(3, 1);\nselect count(*) from chore`,
+    );
+    await eventually(outcomes(page), ['DELETE 5', 'SELECT 1', 'SELECT 1']);
+    await eventually(() => gridRow(page, 1), ['2']);
+    await steps(page).filter({ hasText: "'=1;' as a" }).click();
+    await page.getByRole('columnheader', { name: 'numeric(3,1)' }).waitFor();
+    await screenshot(page, 'script');
+    await page.getByRole('grid').press('Control+a');
+    await expectCopy(page, "'=1;\t-1.5");
+
+    await runAll(page, 'delete from chore returning n; select 1 / 0; select 3', 'failed');
+    await eventually(outcomes(page), ['DELETE 2', 'failed']);
+    await page.getByText('is rolled back. 1 later statement did not run.').waitFor();
+    await screenshot(page, 'script-failed');
+    await steps(page).first().click();
+    await eventually(() => gridRow(page, 2), ['2']);
+
+    await run(page, 'table chore', 'done', 'Control+Shift+E');
+    assert.equal(await steps(page).count(), 0);
+    await page.locator('.cm-content').fill('update chore set n = n;'.repeat(250));
+    await button(page, 'Run all').click();
+    await button(page, 'Show more of the 50 earlier statements').click();
+    assert.equal(await steps(page).count(), 250);
+    await sql('drop table chore');
+  },
+);
+
+editorTest('a run that waits names the blocker', 'create table busy as select 1 n', async (page) => {
+  await whileLocked('select from busy for update', async (pid) => {
+    await runAll(page, 'select 1; delete from busy', 'running');
+    await page.getByText(`Waiting for a lock of session ${pid} (postgres`).waitFor();
+    await screenshot(page, 'script-waiting');
+    await page.keyboard.press('Escape');
+    await eventually(outcomes(page), ['SELECT 1', 'canceled']);
+  });
+  assert.deepEqual(await sql('table busy'), [[1]]);
+  await sql('drop table busy');
+});
+
+consoleTest('an import that waits names the blocker', 'Import', 'create table busy (n int)', async (page) => {
+  await page.reload();
+  await page
+    .locator('[type=file]')
+    .setInputFiles({ name: 'busy.csv', mimeType: 'text/csv', buffer: Buffer.from('n\n1\n') });
+  await page.getByRole('alert').getByText('exists already').waitFor();
+  await button(page, 'Existing table').click();
+  await whileLocked('lock busy in share mode', async (pid) => {
+    await button(page, 'Import').click();
+    await page.getByText(`Waiting for a lock of session ${pid} (postgres`).waitFor();
+    await screenshot(page, 'import-waiting');
+    await button(page, 'Cancel').click();
+    await eventually(() => sql('select count(*) from pg_locks where not granted'), [[0]]);
+  });
+  assert.deepEqual(await sql('table busy'), []);
+  await page.reload();
+  await sql('drop table busy');
+});
