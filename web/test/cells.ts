@@ -1,7 +1,19 @@
 // Editing in the grid, choosing a foreign key's row, copying and exporting.
 import assert from 'node:assert/strict';
 import { ident, literal } from '../src/lib/sql';
-import { button, consoleTest, eventually, expectCopy, gridRow, ODD, screenshot, sql } from './browser';
+import {
+  button,
+  consoleTest,
+  eventually,
+  expectCopy,
+  gridRow,
+  newPage,
+  ODD,
+  ORIGIN,
+  screenshot,
+  signIn,
+  sql,
+} from './browser';
 import { cell, cellAt, cells, exported, field, input, openTable, submit } from './table_page';
 
 const odd = ident(ODD.text);
@@ -52,6 +64,65 @@ consoleTest('a cell is edited at its place, by mouse or keyboard', 'Tables', STO
     [null, null],
   ]);
   await sql('drop table stock');
+});
+
+const TICKETS = `
+  create table ticket (is_open bool, note text) partition by list (is_open);
+  create table ticket_open partition of ticket for values in (true); create table ticket_rest partition of ticket default;
+  insert into ticket values (true, null), (false, null)`;
+
+consoleTest(
+  'a cell moves its row to another partition, and a click beside it loses no edit',
+  'Tables',
+  TICKETS,
+  async (page) => {
+    const editor = page.getByRole('dialog', { name: 'Edit cell' });
+    await openTable(page, 'ticket');
+    await cellAt(page, 1, 2).dblclick();
+    await editor.waitFor();
+    await page.mouse.click(1000, 700);
+    await editor.waitFor({ state: 'detached' });
+
+    await cell(page, 'true').dblclick();
+    await page.keyboard.press('f');
+    await page.mouse.click(1000, 700);
+    await input(page, 'is_open').press('Enter');
+    await eventually(cells(page), ['false', 'NULL', 'false', 'NULL']);
+    assert.deepEqual(await sql('select count(*) from ticket_rest'), [[2]]);
+    await sql('drop table ticket');
+  },
+);
+
+const WAGES = `
+  create user payroll; create table wage (id int primary key, amount int, note text);
+  insert into wage values (1, 10, 'fixed'), (2, 20, 'open');
+  grant select, delete, update (note) on wage to payroll; alter table wage enable row level security;
+  create policy seen on wage for select using (true); create policy changed on wage for update using (id = 2)`;
+
+consoleTest('a write that a privilege or a policy prevents says so', 'Tables', WAGES, async () => {
+  const page = await newPage();
+  const refused = async (verb: string, message: string) => {
+    await button(page.locator('dialog'), verb).click();
+    await page.locator('dialog').getByText(message).waitFor();
+    await page.keyboard.press('Escape');
+  };
+  const edit = async (value: string) => {
+    await cell(page, value).dblclick();
+    await page.keyboard.type('0');
+  };
+  await page.goto(`${ORIGIN}/#/schema/public/wage`);
+  await signIn(page, 'payroll');
+  await edit('20');
+  await refused('Save', 'permission denied');
+  await edit('fixed');
+  await refused('Save', 'a policy or a trigger protects it');
+  await button(page, 'Delete row').click();
+  await refused('Delete', 'a policy or a trigger protects it');
+  await edit('open');
+  await submit(page);
+  await eventually(cells(page), ['1', '10', 'fixed', '2', '20', 'open0']);
+  await page.close();
+  await sql('drop table wage; drop role payroll');
 });
 
 const ROOMS = `

@@ -101,3 +101,21 @@ consoleTest('of selected rows without a key, those that others changed stay', 'T
   assert.deepEqual(await sql('select n from heap order by n'), [[1], [2]]);
   await sql('drop table heap');
 });
+
+for (const key of ['primary key', 'unique']) {
+  const setup = `
+    create table crowd (id int ${key}, boss int references crowd (id) on delete set null);
+    insert into crowd select i, nullif(i - 3, -2) from generate_series(1, 30000, 3) i;
+    insert into crowd select i, 1 from generate_series(30001, 30020) i; create index on crowd (boss)`;
+  consoleTest(`10,000 rows with a ${key} column are deleted at once`, 'Tables', setup, async (page) => {
+    await openTable(page, 'crowd');
+    await button(page, 'Load 10,000').click();
+    await page.getByText('The first 10,000 rows').waitFor();
+    await page.getByLabel('Check all loaded rows').check();
+    await button(page, 'Delete 10,000 rows').click();
+    await eventually(effects(page), ['sets NULL in 20 rows of crowd (boss)']);
+    await submit(page, 'Delete');
+    assert.deepEqual(await sql('select count(*), count(boss) from crowd'), [[20, 0]]);
+    await sql('drop table crowd');
+  });
+}

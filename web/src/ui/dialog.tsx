@@ -19,11 +19,14 @@ interface ModalProps {
   title: string;
   /** What the dialog is to cover. Without it, the dialog is in the middle of the window. */
   anchor?: Anchor;
+  /** A click beside the dialog closes it. */
+  isDismissible?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
-export function Modal({ title, onClose, children, kind, anchor }: ModalProps & { kind?: 'wide' | 'palette' }) {
+export function Modal(props: ModalProps & { kind?: 'wide' | 'palette' }) {
+  const { title, onClose, children, kind, anchor, isDismissible } = props;
   const ref = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -34,15 +37,23 @@ export function Modal({ title, onClose, children, kind, anchor }: ModalProps & {
   }, []);
   const place = anchor && { '--left': px(anchor.left), '--top': px(anchor.top), '--width': px(anchor.width) };
   return (
-    <dialog ref={ref} class={anchor ? 'anchored' : kind} style={place} aria-label={title} onClose={onClose}>
+    <dialog
+      ref={ref}
+      class={anchor ? 'anchored' : kind}
+      style={place}
+      aria-label={title}
+      closedby={isDismissible ? 'any' : undefined}
+      onClose={onClose}
+    >
       {children}
     </dialog>
   );
 }
 
-export function Dialog({ title, onClose, children, wide, anchor }: ModalProps & { wide?: boolean }) {
+export function Dialog({ children, wide, ...modal }: ModalProps & { wide?: boolean }) {
+  const { title, onClose } = modal;
   return (
-    <Modal title={title} anchor={anchor} onClose={onClose} kind={wide ? 'wide' : undefined}>
+    <Modal {...modal} kind={wide ? 'wide' : undefined}>
       <header>
         <h2>{title}</h2>
         <Button icon="close" kind="quiet" title="Close" onClick={onClose} />

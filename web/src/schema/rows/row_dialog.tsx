@@ -93,7 +93,15 @@ export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Pr
   const title = !edited ? 'Add row' : edited.anchor ? 'Edit cell' : 'Edit row';
   return (
     <>
-      <FormDialog wide anchor={edited?.anchor} title={title} verb="Save" action={save} onClose={onClose}>
+      <FormDialog
+        wide
+        anchor={edited?.anchor}
+        isDismissible={edited?.anchor && edits.length === 0 && !picked}
+        title={title}
+        verb="Save"
+        action={save}
+        onClose={onClose}
+      >
         {shown.map(field)}
         <p class="muted">Enter saves. Shift+Enter begins a new line.</p>
       </FormDialog>

@@ -28,6 +28,12 @@ function placeholderOf({ attribute, value }: Props): string {
   return value === null ? 'NULL' : 'empty';
 }
 
+function submitOnEnter(event: KeyboardEvent & { currentTarget: HTMLTextAreaElement | HTMLSelectElement }): void {
+  if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
+  event.preventDefault();
+  event.currentTarget.form?.requestSubmit();
+}
+
 function TextInput(props: Props) {
   const { attribute, initial, value, isFocused, onChange } = props;
   const shown = withLineFeeds(textOf(value));
@@ -47,11 +53,7 @@ function TextInput(props: Props) {
       onInput={({ currentTarget: typed }) =>
         onChange(applyTyping(textOf(initial), textOf(value), typed.value, typed.selectionEnd))
       }
-      onKeyDown={(event) => {
-        if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
-        event.preventDefault();
-        event.currentTarget.form?.requestSubmit();
-      }}
+      onKeyDown={submitOnEnter}
     />
   );
 }
@@ -68,6 +70,7 @@ function ChoiceInput(props: Props) {
       class={isText ? undefined : 'unset'}
       value={isText ? choices.indexOf(value) : -1}
       onChange={(event) => onChange(choices[Number(event.currentTarget.value)] ?? value)}
+      onKeyDown={submitOnEnter}
     >
       <option value={-1} disabled hidden>
         {placeholderOf(props)}
