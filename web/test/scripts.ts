@@ -13,7 +13,7 @@ editorTest(
   async (page) => {
     await runAll(
       page,
-      `delete from chore where n > 2;;\nselect '=1;' as a, -1.5::numeric(3, 1);\nselect count(*) from chore`,
+      `delete from chore where n > 2;;\nselect '=1;' as a, (-1.5)::numeric(3, 1);\nselect count(*) from chore`,
     );
     await eventually(outcomes(page), ['DELETE 5', 'SELECT 1', 'SELECT 1']);
     await eventually(() => gridRow(page, 1), ['2']);

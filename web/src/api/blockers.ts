@@ -10,7 +10,7 @@ export interface Blocker {
 }
 
 /** The session that may wait. That of an HTTP request is known only by a text in its statement. */
-export type Waiter = { pid: number } | { text: string };
+export type Waiter = { pid: number } | { text: string } | { copiesInto: [schema: string, table: string] };
 
 /** pg_stat_activity has only the beginning of a long statement. */
 const TEXT_CHARS_MAX = 200;
@@ -22,10 +22,15 @@ const blockersQuery = (isWaiter: string) => `
   where own.state = 'active' and ${isWaiter}
   order by b.pid`;
 
+const ownWith = (text: string) => `own.usename = session_user and strpos(own.query, ${text}) > 0`;
+
 export function blockersOf(waiter: Waiter, signal: AbortSignal): Promise<Blocker[]> {
   if ('pid' in waiter) return select(blockersQuery('own.pid = $1'), [String(waiter.pid)], signal);
+  if ('copiesInto' in waiter) {
+    return select(blockersQuery(ownWith(`format('COPY %I.%I (', $1::text, $2::text)`)), waiter.copiesInto, signal);
+  }
   const beginning = Array.from(waiter.text.slice(0, 2 * TEXT_CHARS_MAX))
     .slice(0, TEXT_CHARS_MAX)
     .join('');
-  return select(blockersQuery('own.usename = session_user and strpos(own.query, $1) > 0'), [beginning], signal);
+  return select(blockersQuery(ownWith('$1')), [beginning], signal);
 }

@@ -138,7 +138,9 @@ export function Setup({ file, onDone }: { file: File; onDone: (report: Report) =
         <Destination value={destination} proposed={report?.table} onChange={setDestination} />
       </div>
       <Failure problem={problem ?? loading.problem} />
-      {loading.busy && !isNew && <Waiting waiter={{ text: `COPY ${table} (` }} advice="Cancel ends the import." />}
+      {loading.busy && !isNew && (
+        <Waiting waiter={{ copiesInto: [destination.schema, destination.name] }} advice="Cancel ends the import." />
+      )}
       <Card
         title="Preview"
         note={report && `${plural(report.columns.length, 'column')} · ${plural(report.rows, 'row')}`}

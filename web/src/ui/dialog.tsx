@@ -35,6 +35,8 @@ export function Modal(props: ModalProps & { kind?: 'wide' | 'palette' }) {
     (find('[autofocus]:enabled') ?? find('input:enabled, textarea:enabled, select'))?.focus();
     return () => dialog?.close(); // gives the focus back
   }, []);
+  // The event of a dialog that was removed must not close the one that has taken its place.
+  const onClosed = ({ currentTarget }: { currentTarget: HTMLElement }) => currentTarget.isConnected && onClose();
   const place = anchor && { '--left': px(anchor.left), '--top': px(anchor.top), '--width': px(anchor.width) };
   return (
     <dialog
@@ -43,7 +45,7 @@ export function Modal(props: ModalProps & { kind?: 'wide' | 'palette' }) {
       style={place}
       aria-label={title}
       closedby={isDismissible ? 'any' : undefined}
-      onClose={onClose}
+      onClose={onClosed}
     >
       {children}
     </dialog>
