@@ -32,7 +32,9 @@ editorTest(
 
     await run(page, 'table chore', 'done', 'Control+Shift+E');
     assert.equal(await steps(page).count(), 0);
-    await page.locator('.cm-content').fill('update chore set n = n;'.repeat(250));
+    await page.locator('.cm-content').press('Control+a');
+    await page.keyboard.press('Backspace');
+    await page.keyboard.insertText('update chore set n = n;'.repeat(250));
     await button(page, 'Run all').click();
     await button(page, 'Show more of the 50 earlier statements').click();
     assert.equal(await steps(page).count(), 250);

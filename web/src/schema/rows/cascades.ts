@@ -32,7 +32,7 @@ export interface Effect {
 export const COUNT_MAX = 10_000;
 
 const REFERENCES = `
-  select k.*, c.oid::regclass::text as table, rule.confdeltype as "onDelete",
+  select k.*, format('%s.%I', c.relnamespace::regnamespace, c.relname) as table, rule.confdeltype as "onDelete",
          has_schema_privilege(c.relnamespace, 'usage') and has_table_privilege(c.oid, 'select')
            and not row_security_active(c.oid) as "isCountable"
   from (${foreignKeysQuery()}) k join pg_constraint rule on rule.oid = k.oid join pg_class c on c.oid = k.from
