@@ -30,7 +30,7 @@ for (const key of ['primary key', '']) {
     await expectCopy(page, Array.from({ length: 250 }, (_, i) => BODY + String(i + 1)).join('\n'));
     await page.getByLabel('Condition').fill('id = 2');
     await page.keyboard.press('Enter');
-    await page.getByText('1 row', { exact: true }).waitFor();
+    await page.locator('.foot', { hasText: /^1 row/ }).waitFor();
     assert.equal(await exported(page, 'CSV'), `id,title,body,file\n2,${'😀'.repeat(501)},${BODY}2,${FILE}\n`);
 
     await cellAt(page, 1, 1).click();
