@@ -571,6 +571,7 @@ static STATUS insert_entries(Ctx *cx, Catalog *c, Txn *t, CatTable *tab, CatTabl
         if (st == ST_UNIQUE_VIOLATION) {
             (void)err_set(cx->err, st, "duplicate key value violates unique constraint \"%s\"", d->name);
             err_object(cx->err, "pg_catalog", cat_table_defs[no].name, NULL, d->name);
+            err_routine(cx->err, "_bt_check_unique");
         }
     }
     strbuf_done(&key);

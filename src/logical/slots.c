@@ -420,6 +420,20 @@ void slot_discard(Session *s, Slot *slot)
 
 /* ---- using ---- */
 
+/*
+ * `user` is the process that has the slot, or 0 if there is no such slot. Consumers read the routine's name to decide
+ * whether to wait for the slot or to create it again.
+ */
+static Status refuse_slot(Error *err, Str name, int32_t user)
+{
+    const Status st =
+        user == 0 ? err_set(err, ST_UNDEFINED_OBJECT, "replication slot \"%.*s\" does not exist", (int)name.len, name.p)
+                  : err_set(err, ST_OBJECT_IN_USE, "replication slot \"%.*s\" is active for PID %d", (int)name.len,
+                            name.p, user);
+    err_routine(err, "ReplicationSlotAcquire");
+    return st;
+}
+
 Status slot_acquire(Session *s, Str name, Slot **out_slot)
 {
     Slots *slots = s->engine->slots;
@@ -431,13 +445,8 @@ Status slot_acquire(Session *s, Str name, Slot **out_slot)
         slot->info.pid = s->pid;
     }
     mutex_unlock(&slots->mutex);
-    if (slot == NULL) {
-        return err_set(&s->error, ST_UNDEFINED_OBJECT, "replication slot \"%.*s\" does not exist", (int)name.len,
-                       name.p);
-    }
-    if (user != 0) {
-        return err_set(&s->error, ST_OBJECT_IN_USE, "replication slot \"%.*s\" is active for PID %d", (int)name.len,
-                       name.p, user);
+    if (slot == NULL || user != 0) {
+        return refuse_slot(&s->error, name, user);
     }
     *out_slot = slot;
     return ST_OK;

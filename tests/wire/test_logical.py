@@ -21,7 +21,7 @@ import server
 import tap
 import web
 from answers import cells, value, wait_until
-from pgwire import Connection
+from pgwire import Connection, PgError
 from streams import Pgoutput, Stream, lsn, lsn_text, refusal
 
 PROGRAM = sys.argv[1]
@@ -154,7 +154,11 @@ def slots_are_limited_and_temporary_ones_end() -> None:
     r.query("CREATE_REPLICATION_SLOT s TEMPORARY LOGICAL test_decoding NOEXPORT_SNAPSHOT")
     shown = cells(c, "select plugin, slot_type, database, temporary, active_pid, wal_status from pg_replication_slots")
     assert shown == [["test_decoding", "logical", "postgres", "t", str(r.pid), "reserved"]]
-    assert "55006" in refusal(changes, c)
+    try:
+        changes(c)
+        raise AssertionError("a slot in use was read")
+    except PgError as e:
+        assert (e.sqlstate, e.fields.get("R")) == ("55006", "ReplicationSlotAcquire")
     c.query("insert into t values (1)")
     assert changes(r) == inserted(1)
     c.query("select pg_create_logical_replication_slot('n' || i, 'pgoutput') from generate_series(1, 9) i")

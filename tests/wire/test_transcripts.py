@@ -32,8 +32,9 @@ SECONDS_MAX = 30
 FIRST_USER_OID = 16384
 FIELDS = {"P": "position", "D": "detail", "H": "hint", "W": "context", "s": "schema", "t": "table", "c": "column", "d": "type",
           "n": "constraint"}
-# Drivers prepare a statement again after an error that names one of these. RustDB sends no other routine.
-ROUTINES = {"FetchPreparedStatement", "RevalidateCachedQuery", "transformAssignedExpr"}
+# Clients act on an error that names one of these. RustDB sends no other routine.
+ROUTINES = {"FetchPreparedStatement", "RevalidateCachedQuery", "transformAssignedExpr", "ReplicationSlotAcquire",
+            "_bt_check_unique"}
 BARE = {b"1": "ParseComplete", b"2": "BindComplete", b"3": "CloseComplete", b"n": "NoData", b"s": "PortalSuspended",
         b"I": "EmptyQueryResponse", b"G": "CopyInResponse", b"H": "CopyOutResponse", b"c": "CopyDone"}
 

@@ -155,6 +155,7 @@ static STATUS duplicate_label(Ctx *cx, Oid type, Str label)
                         "duplicate key value violates unique constraint \"pg_enum_typid_label_index\"");
     err_detail(cx->err, "Key (enumtypid, enumlabel)=(%u, %.*s) already exists.", type, (int)label.len, label.p);
     err_object(cx->err, "pg_catalog", "pg_enum", NULL, "pg_enum_typid_label_index");
+    err_routine(cx->err, "_bt_check_unique");
     return st;
 }
 

@@ -273,7 +273,11 @@ STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row)
     if (original != NULL) { /* applications know the constraint's name, not that of a transient copy */
         index = (unsigned)(original - w->rel->indexes);
     }
-    return unique_error(w, index, row, "duplicate key value violates unique constraint", "already exists");
+    const Status st = unique_error(w, index, row, "duplicate key value violates unique constraint", "already exists");
+    if (st == ST_UNIQUE_VIOLATION) {
+        err_routine(w->env->cx->err, "_bt_check_unique"); /* many programs for node-postgres test this, not the SQLSTATE */
+    }
+    return st;
 }
 
 STATUS write_build_error(Writer *w, unsigned index, const HeapValue *row)
