@@ -275,7 +275,7 @@ STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row)
     }
     const Status st = unique_error(w, index, row, "duplicate key value violates unique constraint", "already exists");
     if (st == ST_UNIQUE_VIOLATION) {
-        err_routine(w->env->cx->err, "_bt_check_unique"); /* many programs for node-postgres test this, not the SQLSTATE */
+        err_routine(w->env->cx->err, "_bt_check_unique"); /* Node.js programs test this, not the SQLSTATE */
     }
     return st;
 }
