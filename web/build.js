@@ -3,11 +3,13 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { buildSync } from 'esbuild';
 
 const COMPRESSED_BYTES_MAX = 340_000;
-const here = import.meta.dirname;
+// A system without Node gets Debian's, which lacks import.meta.dirname.
+const here = fileURLToPath(new URL('.', import.meta.url));
 
 /**
  * The licences of the packages that have code or fonts in the bundle.

@@ -235,9 +235,9 @@ def hidden_rows_tell_nothing():
             ("doc", "lower(name) = '{}'", "common", "other"), ("doc", "a + b > {}", 1, 70),
             ("doc", "tags @> '{{{}}}'", "t1", "t9"),
             ("doc", "words @@ '{}'", "w1", "w9"), ("stay", "parts && int4range(null, {})", 5000, 1)):
-        a, b = (plan_of(f"select 1 from {table} where {condition.format(v)}", reader)["Plan Rows"]
-                for v in (common, rare))
-        assert a == b, condition
+        before, hidden, after = (plan_of(f"select 1 from {table} where {condition.format(v)}", reader)["Plan Rows"]
+                                 for v in (common, rare, common))
+        assert hidden in (before, after), condition  # Background work can change the table's size in between.
     assert value("select count(*) from pg_stats where tablename ~ '^(doc|stay|partial)'", reader) == "0"
 
 

@@ -469,6 +469,8 @@ def the_manuals_examples_run():
     x.there.query(f"alter database {x.name} connection limit 50")
     manual.run("COMING_FROM_POSTGRESQL.md", ours, {"SOURCE": x.source})
     target = f"postgresql://postgres@127.0.0.1:{ours.port}/shop"
+    ours.connect(database="shop").query("alter table visits add page text")
+    manual.run("MIGRATION_SCHEMA_CHANGES.md", ours, {"SOURCE": x.source, "TARGET": target})
     manual.run("MIGRATION_FAILBACK.md", ours, {"SOURCE": x.source, "TARGET": target})
     assert value(x.there, "select nextval('orders_id_seq')") == "4"
 
