@@ -359,8 +359,8 @@ STATUS pl_keep(PlRun *run, const ValueType *type, ExprParam *io_value);
 /* Gives OLD and NEW their system columns when the call of a trigger on a relation begins. */
 STATUS pl_begin_system_columns(PlRun *run);
 
-/* Returns whether `name` is a system column, which every record has once it has a shape. */
-bool pl_has_system_column(const PlVariable *record, const char *name);
+/* Returns whether `name` is a system column, which a trigger's rows have, and any record within RAISE. */
+bool pl_has_system_column(const PlRun *run, const PlVariable *record, const char *name);
 /* Makes an input of a system column that the record has. */
 STATUS pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input);
 

@@ -96,7 +96,7 @@ static Status find(void *arg, const Str *names, uint32_t n, uint32_t *out_used, 
             *out_used = has_field(variable->shape, name) ? *out_used : 0;
             return ST_OK;
         }
-        if (pl_has_system_column(variable, name.p) && !has_field(variable->shape, name)) {
+        if (pl_has_system_column(site->run, variable, name.p) && !has_field(variable->shape, name)) {
             PlInput system;
             TRY(pl_system_input(site->run, variable, name.p, &system));
             return scalar_input(site, &system, out);

@@ -60,15 +60,21 @@ Status pl_begin_system_columns(PlRun *run)
     return ST_OK;
 }
 
-bool pl_has_system_column(const PlVariable *record, const char *name)
+/*
+ * PostgreSQL can give a record that a query has filled the ctid of the stored row. A statement that got another ctid
+ * would silently find no row, so only a message may name it.
+ */
+bool pl_has_system_column(const PlRun *run, const PlVariable *record, const char *name)
 {
-    return record->shape != NULL && system_column_named(name) < SYSTEM_COLUMN_COUNT;
+    const bool is_of_trigger = record->system != nullptr && run->call != nullptr && run->call->trigger != nullptr;
+    const bool is_in_message = run->what != nullptr && strcmp(run->what, "RAISE") == 0;
+    return (is_of_trigger || is_in_message) && record->shape != NULL && system_column_named(name) < SYSTEM_COLUMN_COUNT;
 }
 
 Status pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput *out_input)
 {
     const uint32_t at = system_column_named(name);
-    ASSERT(pl_has_system_column(record, name));
+    ASSERT(pl_has_system_column(run, record, name));
     const TriggerCall *trigger = run->call != nullptr ? run->call->trigger : nullptr;
     TRY(run->system == nullptr ? make_rows(run) : ST_OK);
     if (record->system == nullptr) {
