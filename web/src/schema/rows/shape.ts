@@ -55,9 +55,14 @@ function previewSql(shape: RowShape, attribute: Attribute): string {
   const size = SHORT_CHARS_MAX + 1;
   const bytes = `pg_catalog.substr(${columnSql(attribute)}, 1, ${size})::pg_catalog.text`;
   const beginning = `pg_catalog.substr(${attribute.baseName === 'bytea' ? bytes : whole}, 1, ${size})`;
-  if (shape.identity === 'key') return beginning;
-  return `case when pg_catalog.length(${beginning}) operator(pg_catalog.=) ${size}
-          then pg_catalog.concat(${beginning}, ${digestSql(attribute)}) else ${whole} end`;
+  // A database in SQL_ASCII counts bytes, and would cut within a character. So it sends long values whole.
+  const countsBytes = `pg_catalog.getdatabaseencoding() operator(pg_catalog.=) 'SQL_ASCII'`;
+  const shown = `case when ${countsBytes} then ${whole} else ${beginning} end`;
+  if (shape.identity === 'key') return shown;
+  const length = `case when ${countsBytes} then pg_catalog.length(pg_catalog.convert_to(${whole}, 'SQL_ASCII'), 'UTF8')
+                  else pg_catalog.length(${beginning}) end`;
+  return `case when ${length} operator(pg_catalog.>=) ${size}
+          then pg_catalog.concat(${shown}, ${digestSql(attribute)}) else ${whole} end`;
 }
 
 /** The expressions that `rowOf` makes a row of. */
