@@ -53,6 +53,7 @@ cli_sources = files(
   'migrate/mappings.c',
   'migrate/migrate.c',
   'migrate/outdated.c',
+  'migrate/own_objects.c',
   'migrate/publication.c',
   'migrate/replica_triggers.c',
   'migrate/report.c',

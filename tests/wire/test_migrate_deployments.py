@@ -68,7 +68,7 @@ class Direction:
 
     def __init__(self, sql, is_back):
         self.move = Move(sql)
-        self.run = self.move.run
+        self.run, self.is_back = self.move.run, is_back
         self.run("start")
         if is_back:
             self.run("finish", "--way-back")
@@ -141,12 +141,61 @@ def the_receivers_own_objects_stay():
         x.sender.query("alter table t drop gone; alter type e add value 'b'")
         assert "TABLE public.notes" in x.start(ok=False)[-1]["error"]
         assert cells(x.receiver, "table notes") == [["a"]] and cells(x.receiver, "table lost") == []
-        assert "CREATE VIEW" in str([e for e in x.start("--accept", "TYPE public.e")
-                                     if e.get("object") == "VIEW public.lost"])
-        assert cells(x.receiver, "select 'mine'::regclass, count(early) from u") == [["mine", "0"]]
-        assert set(findings(x.run("verify", "--wait", "300", ok=False))) == {
-            "TYPE public.e", "TABLE public.notes", "TABLE public.u", "INDEX public.mine"}
+        x.receiver.query("drop table notes")
+        lost = {e["object"] for e in x.start() if "Its definition was: CREATE" in (e.get("advice") or "")}
+        restored = set() if x.is_back else {"INDEX public.mine"}
+        assert lost == {"VIEW public.lost", "INDEX public.mine"} - restored
+        assert set(findings(x.run("verify", "--wait", "300", ok=False))) == {"TABLE public.u"} | restored
+        x.sender.query("alter table u add late int")
+        assert "TABLE public.u" in x.start(ok=False)[-1]["error"], "the column `early` would be lost"
+        x.sender.query("drop table u")
+        x.start("--accept", "ROWS of public.u")
+        assert cells(x.receiver, "select count(early) from u") == [["0"]]
         x.run("abort")
+
+
+def stored_results_follow_their_function():
+    body = "create or replace function inner_key(text) returns text immutable language sql as 'select {}'"
+    for x in both_directions(body.format("$1") + """; create function key_of(text) returns text immutable
+            language plpgsql as 'begin return public.inner_key($1); end';
+            create table u (id int primary key, mail text); create unique index on u (key_of(mail));
+            create table g (id int primary key, mail text, k text generated always as (key_of(mail)) stored);
+            insert into u values (1, 'A'); insert into g values (1, 'A')"""):
+        x.sender.query(body.format("lower($1)") + "; reindex table u; update g set mail = mail")
+        x.start()
+        x.run(x.last_step, "--wait", "300")
+        assert value(x.receiver, "set enable_seqscan = off; select count(*) from u where key_of(mail) = 'a'") == "1"
+
+
+def keys_and_indexes_of_partitions_can_be_renamed():
+    for x in both_directions(SCHEMA):
+        x.sender.query("""alter table keyless add n int; insert into keyless values (2, 2);
+            alter index one_pkey rename to key_of_one; update one set a = 7;
+            alter index event_1_month_idx rename to other; alter table two rename to second""")
+        x.start("--copy-again", "second")
+        x.run(x.last_step, "--wait", "300")
+
+
+def a_new_owner_drops_nothing():
+    for x in both_directions("create schema shop; create table shop.t as select 1 as a"):
+        role, copied_by = f"owner_{x.move.name}", value(x.receiver, "select xmin from shop.t")
+        x.sender.query(f"create role {role}; alter schema shop owner to {role}")
+        if x.is_back:
+            assert role in x.start(ok=False)[-1]["error"]
+            x.receiver.query(f"create role {role}")
+        x.start()
+        x.run(x.last_step, "--wait", "300")
+        assert value(x.receiver, "select xmin from shop.t") == copied_by
+
+
+def an_earlier_level_drops_nothing():
+    x = Move("create table archive as select 1 as a")
+    x.run("start")
+    x.here().query(f"alter database new_{x.name} set compatibility_level = '0.5'")
+    x.there.query("drop table archive")
+    x.run("start")
+    assert cells(x.here(), "table archive") == [["1"]]
+    x.run("abort")
 
 
 def an_interrupted_start_is_resumed():
@@ -158,7 +207,7 @@ def an_interrupted_start_is_resumed():
         x.receiver.query("drop type taken")
         x.start()
         x.run(x.last_step, "--accept", "INDEX public.mine", "--wait", "300")
-        assert value(x.receiver, "select 'mine'::regclass") == "mine"
+        assert x.is_back or value(x.receiver, "select 'mine'::regclass") == "mine"
 
 
 def a_record_of_release_0_5_follows_later_changes():
@@ -186,4 +235,6 @@ with ours:
     tap.run(each_deployment_needs_only_start, several_deployments_are_followed_at_once,
             a_label_that_changes_its_meaning_alters_its_tables, status_names_the_change_and_the_retained_log,
             the_receivers_own_objects_stay, an_interrupted_start_is_resumed,
-            a_record_of_release_0_5_follows_later_changes, an_offline_copy_follows_too)
+            a_record_of_release_0_5_follows_later_changes, an_offline_copy_follows_too,
+            stored_results_follow_their_function, keys_and_indexes_of_partitions_can_be_renamed,
+            a_new_owner_drops_nothing, an_earlier_level_drops_nothing)

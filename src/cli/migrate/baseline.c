@@ -6,6 +6,8 @@
  */
 #include "cli/migrate/definitions.h"
 
+enum { ROWS_NAME_BYTES = 512 }; /* two names of 63 bytes, also after their conversion to UTF-8 */
+
 Status baseline_read(Migration *m, Script *io_baseline)
 {
     ClientRows rows;
@@ -72,8 +74,17 @@ Status baseline_begin_way_back(Migration *m)
     return st;
 }
 
+bool is_kept(const Migration *m, const Entry *e)
+{
+    char rows[ROWS_NAME_BYTES] = "";
+    if (text_begins(e->object, "TABLE ")) {
+        (void)snprintf(rows, sizeof rows, "ROWS of %s", e->object + strlen("TABLE "));
+    }
+    return is_accepted(m, e->object) || (rows[0] != '\0' && is_accepted(m, rows));
+}
+
 bool is_outdated(const Migration *m, const Script *baseline, const Script *sent, const Script *received, const Entry *e)
 {
-    return script_find(baseline, e) != NULL && script_find(received, e) != NULL && !scripts_agree(baseline, sent, e) &&
-           !scripts_agree(received, sent, e) && !is_accepted(m, e->object);
+    return m->follows_ddl && script_find(baseline, e) != NULL && script_find(received, e) != NULL &&
+           !scripts_agree(baseline, sent, e) && !scripts_agree(received, sent, e) && !is_kept(m, e);
 }

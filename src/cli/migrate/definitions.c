@@ -180,6 +180,9 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
  * A new unique index may hold only after changes that the receiver has yet to apply, such as the deletion of duplicates.
  * So it waits for them, unless its table is copied anew, or an interrupted step has copied it and left the index to do.
  * A comment follows its object.
+ *
+ * The key by which changes find their rows cannot wait for them. The target copies the table again instead. On the way
+ * back, a key with other columns has changed the table's version.
  */
 static Status postpone_unique_indexes(Migration *m, Script *io_script)
 {
@@ -191,12 +194,18 @@ static Status postpone_unique_indexes(Migration *m, Script *io_script)
     rows_sort(&begun);
     tables_sort(&current);
     for (Entry *e = io_script->v; e < io_script->v + io_script->n; e++) {
-        const char *table = entry_constrained_table(m, e);
+        const char *table = entry_indexed_table(m, e);
         if (table == NULL) {
             return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
         }
-        const bool waits = tables_find(&current, table) != NULL && rows_find(&begun, e->object) == NULL;
-        if (e->phase == PHASE_AFTER_ROWS && (waits || text_begins(e->object, "COMMENT "))) {
+        const bool may_fail = !text_begins(e->sql, "CREATE INDEX ") && tables_find(&current, table) != NULL &&
+                              rows_find(&begun, e->object) == NULL;
+        const bool is_key = find_keywords(str_from(e->sql), " PRIMARY KEY ") != NULL ||
+                            find_keywords(str_from(e->sql), " REPLICA IDENTITY USING ") != NULL;
+        if (may_fail && is_key && !m->is_back) {
+            TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE name = %L", table));
+        }
+        if (e->phase == PHASE_AFTER_ROWS && ((may_fail && !is_key) || text_begins(e->object, "COMMENT "))) {
             e->phase = PHASE_CONSISTENT;
         }
     }
@@ -217,7 +226,8 @@ static Status refuse_renamed(Migration *m)
         const char *oid = arena_strndup(&m->arena, t->version, strcspn(t->version, " "));
         if (m->is_back ? t->is_followed : oid != NULL && rows_find(&copied, oid) != NULL) {
             (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the table %s has been renamed", t->name);
-            err_hint(&m->err, "Run start again, or rename it in the %s too.", receiver_of(m)->address->role);
+            err_hint(&m->err, "%s it in the %s too.", m->follows_ddl ? "Run start again, or rename" : "Rename",
+                     receiver_of(m)->address->role);
             return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
         }
     }
@@ -227,7 +237,7 @@ static Status refuse_renamed(Migration *m)
 Status definitions_missing(Migration *m, bool is_start, Script *io_script)
 {
     Definitions d = {0};
-    if (!is_start) {
+    if (!is_start || !m->follows_ddl) {
         TRY(refuse_renamed(m));
     }
     const Status st = list_missing(m, &d, is_start || m->is_back, io_script);

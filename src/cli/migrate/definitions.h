@@ -43,9 +43,28 @@ STATUS definitions_read(Migration *m, Script *io_source, Script *io_target);
 STATUS baseline_read(Migration *m, Script *io_baseline);
 /* Replaces the baseline's entries for the objects of `created`, which the receiver is about to get. */
 STATUS baseline_add(Migration *m, const Script *created);
+/* Returns whether the entry's object is accepted, or is a table whose rows are. Then it is never replaced. */
+bool is_kept(const Migration *m, const Entry *e);
 /* Returns whether the receiver's object, to which `e` belongs, is outdated. The scripts are sorted. */
 bool is_outdated(const Migration *m, const Script *baseline, const Script *sent, const Script *received,
                  const Entry *e);
+
+/* ---- outdated.c, own_objects.c ---- */
+
+/* The entries that outdated_drop works with. */
+typedef struct Sides {
+    Script in_order;                 /* the receiver's entries, in the order of their creation */
+    Script received, sent, baseline; /* sorted */
+    Script outdated;                 /* of in_order */
+    Script with_own_data;            /* names of the receiver's tables that must not be dropped, sorted */
+} Sides;
+
+/* Returns whether the entry's object exists in the receiver, and is accepted or has never been the sender's. */
+bool is_receivers_own(const Migration *m, const Sides *s, const Entry *e);
+/* Fills s->with_own_data with the receiver's own tables, and with those that have a column that the sender never had. */
+STATUS own_data_list(Migration *m, Sides *s);
+/* Records the receiver's own entries for outdated_restore_own. */
+STATUS own_objects_note(Migration *m, const Sides *s);
 
 /* ---- undo.c: statements that are derived from those of pg_dump. All return NULL if memory runs out. ---- */
 
@@ -56,7 +75,7 @@ const char *entry_undo(Migration *m, const Entry *e);
  * there are none. The server may refuse them.
  */
 const char *entry_change_in_place(Migration *m, const Entry *before, const Entry *after);
-/* Returns the quoted name of the table on which the entry builds an index that can refuse rows, or else "". */
-const char *entry_constrained_table(Migration *m, const Entry *e);
+/* Returns the quoted name of the table on which the entry builds an index, also for a constraint, or else "". */
+const char *entry_indexed_table(Migration *m, const Entry *e);
 
 #endif

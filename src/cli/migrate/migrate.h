@@ -137,7 +137,8 @@ typedef struct Migration {
     const MigrateOptions *given;
     struct Report *report;
     unsigned n_jobs;
-    bool is_lenient; /* the compatibility_level of the target lacks strict_migration */
+    bool is_lenient;  /* the compatibility_level of the target lacks strict_migration */
+    bool follows_ddl; /* it has followed_ddl */
     Error err;
     Budget budget;
     Arena arena;
@@ -301,7 +302,7 @@ void trial_stop(Trial *t);
  * is RustDB or is older than VERSION_MIN.
  */
 STATUS open_source(Migration *m);
-/* Connects m->target, checks that the server is RustDB, and sets m->is_lenient. */
+/* Connects m->target, checks that the server is RustDB, and reads its compatibility level. */
 STATUS open_target(Migration *m);
 /* Creates the target through another database of its server. */
 STATUS create_target(Migration *m, bool copies_locale);
@@ -410,7 +411,7 @@ STATUS wording_compare(Migration *m, const Entry *e, const char *reworded);
 /* Warns if the target sorts texts or runs code otherwise than the source. */
 STATUS target_compare(Migration *m);
 
-/* ---- baseline.c, outdated.c: schema changes of the sender ---- */
+/* ---- baseline.c, outdated.c, own_objects.c: schema changes of the sender ---- */
 
 /* Records the sender's entries, so that later steps can tell what it has changed. */
 STATUS baseline_store(Migration *m, const Endpoint *sender, const Script *sent);
@@ -421,7 +422,10 @@ STATUS baseline_begin_way_back(Migration *m);
  * owners are changed in place if possible. Accepted objects stay as they are.
  */
 STATUS outdated_drop(Migration *m);
-/* Creates those objects again that only the receiver had, and that outdated_drop has dropped. Warns of those that fail. */
+/*
+ * Creates those objects again that only the target had, and that outdated_drop has dropped. Warns of those that fail,
+ * and on the way back of all.
+ */
 STATUS outdated_restore_own(Migration *m);
 
 /* ---- load.c ---- */

@@ -5,24 +5,11 @@
  * objects are missing, and `start` creates and fills them as it does new ones.
  *
  * CASCADE can also take a part of an object: a column, a default or a check constraint. Such an object would not be
- * missing, so it is dropped whole. Objects that only the receiver has are created again afterwards. If one of those is a
- * table, its rows would be lost, so then nothing is dropped.
+ * missing, so it is dropped whole. If data that only the receiver has would be lost, nothing is dropped (own_objects.c).
  */
 #include "cli/migrate/definitions.h"
 
-typedef struct Sides {
-    Script in_order; /* the receiver's entries, in the order of their creation */
-    Script received, sent, baseline;
-    Script outdated; /* of in_order */
-} Sides;
-
 /* ---- which objects ---- */
-
-static bool is_receivers_own(const Migration *m, const Sides *s, const Entry *e)
-{
-    return !e->is_global && script_find(&s->received, e) != NULL &&
-           (is_accepted(m, e->object) || (script_find(&s->baseline, e) == NULL && script_find(&s->sent, e) == NULL));
-}
 
 /* Revoking a privilege on a table also revokes it on the columns. So their entries are outdated with the table's. */
 static bool is_of_outdated_table_privileges(Migration *m, const Sides *s, const Entry *e)
@@ -76,35 +63,47 @@ static bool is_gone(const Error *err)
     return is;
 }
 
-static Status change_in_place(Migration *m, const Sides *s, const Entry *e, bool *out_is_done)
-{
-    const Entry *before = script_find(&s->baseline, e), *after = script_find(&s->sent, e);
-    const char *sql = before != NULL && after != NULL ? entry_change_in_place(m, before, after) : "";
-    if (sql == NULL) {
-        return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
-    }
-    if (sql[0] == '\0') {
-        return ST_OK;
-    }
-    TRY(entry_without_default_rights(receiver_of(m), e->object, sql, &sql));
-    return attempt(m, sql, out_is_done);
-}
-
-/* An entry that cannot be taken back counts as done. It goes with another object, or the comparisons report it. */
+/*
+ * An entry that cannot be taken back counts as done. It goes with another object, or the comparisons report it. An object
+ * is never dropped only for a new owner, since it may be a whole schema.
+ */
 static Status remove_entry(Migration *m, const Sides *s, const Entry *e, bool *out_is_done)
 {
-    TRY(change_in_place(m, s, e, out_is_done));
-    if (!*out_is_done) {
-        TRY(attempt(m, entry_undo(m, e), out_is_done));
-        *out_is_done |= is_gone(&m->err);
+    const Entry *before = script_find(&s->baseline, e), *after = script_find(&s->sent, e);
+    const char *change = before != NULL && after != NULL ? entry_change_in_place(m, before, after) : "";
+    if (change == NULL) {
+        return err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
     }
+    const bool changes_owner = text_begins(change, "ALTER ");
+    if (change[0] != '\0') {
+        TRY(entry_without_default_rights(receiver_of(m), e->object, change, &change));
+        TRY(attempt(m, change, out_is_done));
+    }
+    if (!*out_is_done && !changes_owner) {
+        TRY(attempt(m, entry_undo(m, e), out_is_done));
+    }
+    *out_is_done = *out_is_done || is_gone(&m->err);
     return ST_OK;
 }
 
-/*
- * Removes the entries in the reverse order of their creation. The index or constraint of a partition cannot be dropped
- * before that of its parent, so what is refused gets a second attempt.
- */
+/* The index or constraint of a partition has gone with that of its parent by now, or else can go only with its table. */
+static Status remove_refused_entry(Migration *m, const Sides *s, const Entry *e)
+{
+    bool is_done = false;
+    TRY(remove_entry(m, s, e, &is_done));
+    if (is_done) {
+        return ST_OK;
+    }
+    const char *table = entry_indexed_table(m, e);
+    if (table != NULL && table[0] == '\0') {
+        err_context(&m->err, "while replacing %s; change it by hand, or give it to --accept", e->object);
+        return m->err.status;
+    }
+    err_clear(&m->err);
+    return DEFINE(receiver_of(m), "DROP TABLE %s CASCADE", table);
+}
+
+/* Removes the entries in the reverse order of their creation. */
 static Status remove_entries(Migration *m, const Sides *s)
 {
     bool *is_done = ARENA_ARRAY(&m->arena, bool, s->outdated.n);
@@ -117,15 +116,39 @@ static Status remove_entries(Migration *m, const Sides *s)
     }
     for (size_t i = s->outdated.n; i-- > 0;) {
         if (!is_done[i]) {
-            TRY(remove_entry(m, s, &s->outdated.v[i], &is_done[i]));
-        }
-        if (!is_done[i]) {
-            err_hint(&m->err, "Change %s by hand, or give it to --accept.", s->outdated.v[i].object);
-            return m->err.status;
+            TRY(remove_refused_entry(m, s, &s->outdated.v[i]));
         }
     }
     err_clear(&m->err);
     return ST_OK;
+}
+
+/*
+ * Indexes and generated columns store the results of immutable functions, which may call each other. So if one has
+ * changed, all that store the results of the database's own functions are dropped.
+ */
+static Status drop_stored_results(Migration *m, const Sides *s)
+{
+    ClientRows drops;
+    bool has_changed = false;
+    for (const Entry *e = s->outdated.v; e < s->outdated.v + s->outdated.n; e++) {
+        has_changed |= text_begins(e->sql, "CREATE FUNCTION ") && strstr(e->sql, " IMMUTABLE") != NULL;
+    }
+    if (!has_changed) {
+        return ST_OK;
+    }
+    TRY(ASK(receiver_of(m), &drops,
+            "WITH callers AS (SELECT classid, objid, objsubid FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND"
+            " refobjid >= 16384 AND refobjid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass"
+            " AND deptype = 'e')) SELECT string_agg(DISTINCT sql, ';') FROM (SELECT CASE WHEN k.oid IS NULL THEN"
+            " format('DROP INDEX IF EXISTS %%s CASCADE', c.oid::regclass) ELSE format('ALTER TABLE IF EXISTS %%s DROP"
+            " CONSTRAINT %%I', conrelid::regclass, conname) END FROM callers JOIN pg_class c ON c.oid = objid LEFT JOIN"
+            " pg_constraint k ON conindid = c.oid AND contype = 'x' WHERE classid = 'pg_class'::regclass AND relkind IN"
+            " ('i', 'I') AND NOT relispartition UNION ALL SELECT format('DROP TABLE IF EXISTS %%s CASCADE',"
+            " attrelid::regclass) FROM pg_attribute JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, attnum) WHERE"
+            " attgenerated = 's' AND (d.oid IN (SELECT objid FROM callers) OR (attrelid, attnum) IN (SELECT objid,"
+            " objsubid FROM callers))) s (sql)"));
+    return DEFINE(receiver_of(m), "%s", rows_text(&drops, 0, 0));
 }
 
 /* For each table, composite type and domain: the statement that drops it, the number of its parts, and its entry's name. */
@@ -146,10 +169,10 @@ static Status count_parts(Migration *m, ClientRows *out_rows)
 
 static Status refuse_loss(Migration *m, const char *object)
 {
-    (void)err_set(&m->err, ST_DEPENDENT_OBJECTS_STILL_EXIST, "%s of the %s depends on an object that has changed",
-                  object, receiver_of(m)->address->role);
-    err_detail(&m->err, "It is accepted or exists only there, so it cannot be copied again. Nothing has been dropped.");
-    err_hint(&m->err, "Drop it, or change the objects that it depends on by hand.");
+    (void)err_set(&m->err, ST_DEPENDENT_OBJECTS_STILL_EXIST, "%s of the %s would have to be copied again", object,
+                  receiver_of(m)->address->role);
+    err_detail(&m->err, "It is accepted, or it or one of its columns exists only there. Nothing has been dropped.");
+    err_hint(&m->err, "Drop what exists only there, or make the change by hand.");
     return ST_DEPENDENT_OBJECTS_STILL_EXIST;
 }
 
@@ -166,7 +189,7 @@ static Status drop_incomplete(Migration *m, const Sides *s, const ClientRows *be
             if (row != NULL && strcmp(row[1], rows_text(before, i, 1)) == 0) {
                 continue;
             }
-            if (text_begins(drop, "DROP TABLE ") && is_receivers_own(m, s, &whole)) {
+            if (script_find(&s->with_own_data, &whole) != NULL) {
                 return refuse_loss(m, whole.object);
             }
             if (row != NULL) {
@@ -184,8 +207,12 @@ static Status drop_all(Migration *m, const Sides *s)
     TRY(RUN(receiver_of(m), "BEGIN"));
     TRY(count_parts(m, &before));
     TRY(remove_entries(m, s));
+    TRY(drop_stored_results(m, s));
     TRY(drop_incomplete(m, s, &before));
-    TRY(m->is_back ? ST_OK : RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) IS NULL"));
+    TRY(own_objects_note(m, s));
+    if (!m->is_back) {
+        TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) IS NULL"));
+    }
     return RUN(receiver_of(m), "COMMIT");
 }
 
@@ -228,78 +255,54 @@ static Status drop_while_paused(Migration *m, const Sides *s)
     return st;
 }
 
-/* ---- the receiver's own objects ---- */
+/* ---- the step ---- */
 
-static Status note_own_objects(Migration *m, const Sides *s)
+/* An object may have got a new role as its owner. Storing entries would discard those of an unfinished first run. */
+static Status create_roles(Migration *m, const Sides *s)
 {
-    ClientRows last;
-    TRY(ASK(&m->target, &last, "SELECT max(n) FROM rustdb_migrate.own_objects"));
-    size_t n = (size_t)rows_number(&last, 0, 0);
-    for (const Entry *e = s->in_order.v; e < s->in_order.v + s->in_order.n; e++) {
-        if (is_receivers_own(m, s, e)) {
-            TRY(RUN(&m->target, "INSERT INTO rustdb_migrate.own_objects VALUES (%s, %L, %L, %L)",
-                    arena_printf(&m->arena, "%zu", ++n), receiver_of(m)->address->role, e->object, e->sql));
+    unsigned n_refused = 0;
+    Script roles = {.budget = &m->budget};
+    Status st = ST_OK;
+    for (const Entry *e = s->sent.v; st == ST_OK && e < s->sent.v + s->sent.n; e++) {
+        if (m->stage == STAGE_STARTED && e->is_global && text_begins(e->object, "ROLE ") &&
+            script_find(&s->received, e) == NULL && !is_accepted(m, e->object)) {
+            st = script_append(m, &roles, *e);
+        }
+    }
+    const bool has_roles = roles.n > 0;
+    if (st == ST_OK && has_roles) {
+        st = entries_store(m, &roles);
+    }
+    VEC_DONE(&roles);
+    return st == ST_OK && has_roles ? entries_run(m, PHASE_BEFORE_ROWS, false, &n_refused) : st;
+}
+
+/* The way back creates no roles. An object that needs a new one could be dropped, but not created again. */
+static Status check_way_back(Migration *m)
+{
+    ClientRows roles, missing;
+    TRY(way_back_refuse_code(m));
+    TRY(ASK(&m->source, &roles, "SELECT array_agg(rolname) FROM pg_roles"));
+    TRY(ASK(&m->target, &missing,
+            "SELECT 'ROLE ' || rolname FROM pg_roles WHERE rolname <> current_user AND rolname <> ALL (%L::name[]) AND"
+            " oid IN (SELECT refobjid FROM pg_shdepend WHERE dbid = (SELECT oid" THIS_DATABASE "))",
+            rows_text(&roles, 0, 0)));
+    for (size_t i = 0; i < missing.n; i++) {
+        if (!is_accepted(m, rows_text(&missing, i, 0))) {
+            (void)err_set(&m->err, ST_UNDEFINED_OBJECT, "the source lacks %s", rows_text(&missing, i, 0));
+            err_hint(&m->err, "Create it there. Give it to --accept if only accepted objects need it.");
+            return ST_UNDEFINED_OBJECT;
         }
     }
     return ST_OK;
 }
 
-static Status create_own_object(Migration *m, const Entry *e)
-{
-    const char *sql = NULL;
-    bool has_run = false;
-    TRY(RUN(receiver_of(m), "BEGIN"));
-    TRY(entry_without_default_rights(receiver_of(m), e->object, e->sql, &sql));
-    TRY(attempt(m, sql, &has_run));
-    if (!has_run) {
-        report_finding(m->report, SEVERITY_WARNING, e->object,
-                       sql_format(&m->arena, "it was dropped with a changed object, and cannot be created again: %s",
-                                  m->err.message),
-                       sql_format(&m->arena, "Its definition was: %s", e->sql));
-        err_clear(&m->err);
-    }
-    return RUN(receiver_of(m), "COMMIT");
-}
-
-static Status restore_own_objects(Migration *m, Script *io_received)
-{
-    const Address *receiver = receiver_of(m)->address;
-    ClientRows own;
-    TRY(ASK(&m->target, &own,
-            "SELECT object, sql FROM rustdb_migrate.own_objects WHERE receiver = %L GROUP BY 1, 2 ORDER BY min(n)",
-            receiver->role));
-    if (own.n == 0) {
-        return ST_OK;
-    }
-    TRY(script_of_pg_dump(m, receiver, &(ClientRows){0}, io_received));
-    script_sort(io_received);
-    for (size_t i = 0; i < own.n; i++) {
-        const Entry e = {.object = rows_text(&own, i, 0), .sql = rows_text(&own, i, 1)};
-        if (script_find(io_received, &e) == NULL) {
-            TRY(create_own_object(m, &e));
-        }
-    }
-    return RUN(&m->target, "DELETE FROM rustdb_migrate.own_objects");
-}
-
-Status outdated_restore_own(Migration *m)
-{
-    Script received = {.budget = &m->budget};
-    const Status st = restore_own_objects(m, &received);
-    VEC_DONE(&received);
-    return st;
-}
-
-/* ---- the step ---- */
-
 static Status drop_outdated(Migration *m, Sides *s)
 {
     TRY(list_outdated(m, s));
     if (s->outdated.n > 0) {
-        if (m->is_back) {
-            TRY(way_back_refuse_code(m));
-        }
-        TRY(note_own_objects(m, s));
+        TRY(m->is_back ? check_way_back(m) : create_roles(m, s));
+        TRY(own_data_list(m, s));
         report_activity(m->report, "dropping changed objects", "objects", (int64_t)s->outdated.n);
         TRY(drop_while_paused(m, s));
     }
@@ -317,12 +320,13 @@ static Status drop_outdated(Migration *m, Sides *s)
 Status outdated_drop(Migration *m)
 {
     const Script empty = {.budget = &m->budget};
-    Sides s = {empty, empty, empty, empty, empty};
+    Sides s = {empty, empty, empty, empty, empty, empty};
     const Status st = drop_outdated(m, &s);
     VEC_DONE(&s.in_order);
     VEC_DONE(&s.received);
     VEC_DONE(&s.sent);
     VEC_DONE(&s.baseline);
     VEC_DONE(&s.outdated);
+    VEC_DONE(&s.with_own_data);
     return st;
 }

@@ -191,6 +191,12 @@ static Status forget_copies(Migration *m)
 {
     for (unsigned i = 0; i < m->given->copy_again.n; i++) {
         ClientRows names;
+        TRY(ASK(&m->target, &names, "%s SELECT WHERE to_regclass(%L) IS NOT NULL", OWN_SETTINGS,
+                m->given->copy_again.v[i]));
+        if (names.n == 0) { /* A table that only the source has is copied anyway. */
+            TRY(RUN(&m->source, "%s SELECT %L::pg_catalog.regclass", OWN_SETTINGS, m->given->copy_again.v[i]));
+            continue;
+        }
         TRY(tables_named(m, m->given->copy_again.v[i], &names));
         for (size_t k = 0; k < names.n; k++) {
             TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) = %L::regclass",

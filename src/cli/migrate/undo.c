@@ -166,6 +166,11 @@ static const char *undo_privileges(Migration *m, const char *const *statements)
 
 /* ---- the interface ---- */
 
+static bool creates_index(const char *sql)
+{
+    return text_begins(sql, "CREATE INDEX ") || text_begins(sql, "CREATE UNIQUE INDEX ");
+}
+
 static bool creates_routine(const char *sql)
 {
     return text_begins(sql, "CREATE FUNCTION ") || text_begins(sql, "CREATE PROCEDURE ");
@@ -184,7 +189,7 @@ const char *entry_undo(Migration *m, const Entry *e)
     if ((text_begins(sql, "COMMENT ON ") || text_begins(sql, "SECURITY LABEL ")) && find(sql, " IS ") != NULL) {
         return sql_format(&m->arena, "%s IS NULL", text_between(m, sql, find(sql, " IS ")));
     }
-    if (text_begins(sql, "CREATE INDEX ") || text_begins(sql, "CREATE UNIQUE INDEX ")) {
+    if (creates_index(sql)) {
         return sql_format(&m->arena, "DROP INDEX %s.%s CASCADE", name_up_to(m, sql, " ON ", "."),
                           name_after(m, sql, " INDEX "));
     }
@@ -222,9 +227,9 @@ const char *entry_change_in_place(Migration *m, const Entry *before, const Entry
                                        : "";
 }
 
-const char *entry_constrained_table(Migration *m, const Entry *e)
+const char *entry_indexed_table(Migration *m, const Entry *e)
 {
-    if (text_begins(e->sql, "CREATE UNIQUE INDEX ")) {
+    if (creates_index(e->sql)) {
         return name_after(m, e->sql, " ON ");
     }
     return text_begins(e->object, "CONSTRAINT ") && text_begins(e->sql, "ALTER TABLE ")
