@@ -96,6 +96,7 @@ if fuzz
 endif
 if cc.get_id() == 'clang'
   args += '-fno-sanitize=pointer-overflow' # clang counts NULL + 0 as that, which is the end of every empty array (defined by WG14 N3322)
+  args += '-Wno-enum-float-conversion' # Integer constants are enumerators here.
 endif
 add_project_arguments(args, language: 'c')
 

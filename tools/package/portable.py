@@ -28,6 +28,8 @@ ZONES = pathlib.Path("/usr/share/zoneinfo")
 PROJ_DATABASE = "/usr/share/proj/proj.db"
 # PROJ reads and fetches grids with these. The folder has no grids, and Debian's libtiff needs a library under the GPL.
 LEFT_OUT = re.compile(r"lib(tiff|curl-gnutls)\.so\.\d+")
+# A GCC that is not Debian's brings its own versions of these. Debian's packages of them have the text of their licence.
+GCC_RUNTIME = {"libstdc++.so.6": "libstdc++6", "libgcc_s.so.1": "libgcc-s1"}
 PKG_CONFIG = """prefix=${{pcfiledir}}/../..
 
 Name: rustdb
@@ -134,6 +136,8 @@ def package_of(root: pathlib.Path, file: pathlib.Path) -> tuple[str, str]:
         if found.returncode == 0:
             name = found.stdout.split(":")[0]
             return name, output(*query, "--show", "--showformat", "${source:Package} (= ${source:Version})\n", name)
+    if file.name in GCC_RUNTIME:
+        return GCC_RUNTIME[file.name], f"gcc (= {output('c++', '-dumpfullversion').strip()}), of https://gcc.gnu.org\n"
     sys.exit(f"{file} belongs to no Debian package, so its licence is unknown")
 
 
@@ -152,7 +156,8 @@ def write_licences(build: pathlib.Path, system: Target, foreign_files: list[path
         shutil.copyfile(root / f"usr/share/doc/{package}/copyright", licences / f"{package}.txt")
         sources += source
     (licences / "SOURCES.txt").write_text(
-        "The files of lib/rustdb come from these source packages of Debian, which https://snapshot.debian.org keeps.\n"
+        "The files of lib/rustdb come from these source packages of Debian, which https://snapshot.debian.org keeps,\n"
+        "unless a line names another origin.\n"
         "The shared libraries differ from Debian's only in their names, search paths, references to glibc and\n"
         "the binding of their unique symbols, and may be replaced.\n"
         f"{glibc.COMPAT} and the empty libtiff and libcurl-gnutls are parts of RustDB.\n\n"
@@ -187,6 +192,8 @@ def make_folder(build: pathlib.Path, products: pathlib.Path, folder: pathlib.Pat
     for soname, source in libraries.items():
         target = private / private_name(soname)
         copy_binary(source, target)
+        if soname in GCC_RUNTIME:
+            output(system.strip, "--strip-unneeded", target)
         output("patchelf", "--set-soname", target.name, target)
         relink(target, "")
     glibc.build_compat(system.compiler, private)

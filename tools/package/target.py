@@ -35,9 +35,7 @@ class Target:
                                                  env=os.environ | (search if self.is_cross else {})).strip())
 
     def ldd(self, binary: pathlib.Path) -> str:
-        """Debian's libraries come first. A compiler from elsewhere has a libstdc++ of its own, which is not needed."""
-        native = ["env", f"LD_LIBRARY_PATH=/usr/lib/{self.machine}-linux-gnu", "ldd"]
-        command = [*self.emulator, self.entry("properties", "loader", ""), "--list"] if self.is_cross else native
+        command = [*self.emulator, self.entry("properties", "loader", ""), "--list"] if self.is_cross else ["ldd"]
         return subprocess.check_output([*command, binary.resolve()], text=True)
 
     def launcher(self, program: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
