@@ -102,7 +102,7 @@ tidy() {
     printf '%s\n' -xc -working-directory "$PWD" "${c_flags[@]}" >"$generated/compile_flags.txt"
     printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -n "$batch" \
         "$(command -v clang-tidy-22 || echo clang-tidy)" --quiet "--checks=$checks" -p "$generated" 2>&1 |
-        { grep -v ' generated\.$' || true; }
+        { grep -vE ' generated\.$|] Processing file ' || true; }
     return "${PIPESTATUS[1]}"
 }
 

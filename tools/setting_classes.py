@@ -84,7 +84,8 @@ HARMLESS = {
     "Debugging": ("They serve the developers of PostgreSQL.", """
         backtrace_functions composite_type_mismatch debug_discard_caches ignore_system_indexes post_auth_delay
         pre_auth_delay trace_notify trace_recovery_messages trace_sort"""),
-    "Read only": ("They cannot be set. `data_checksums` is on, as pages always have checksums. The others show PostgreSQL's defaults.", """
+    "Read only": ("They cannot be set. `data_checksums` is on, as pages always have checksums. "
+                  "The others show PostgreSQL's defaults.", """
         data_checksums data_directory_mode debug_assertions max_function_args segment_size shared_memory_size
         shared_memory_size_in_huge_pages wal_block_size"""),
 }

@@ -100,7 +100,7 @@ void note_read(CatView *v, uint64_t key)
 
 void note_entry_read(CatView *v, const CatEntry *e)
 {
-    const bool is_free_type_name = e->kind == ENTRY_OBJECT_NAME + CAT_TYPE && e->object.oid == 0;
+    const bool is_free_type_name = e->kind == ENTRY_OBJECT_NAME + (unsigned)CAT_TYPE && e->object.oid == 0;
     add_key(v, e->hash, is_free_type_name || (e->kind == ENTRY_NAME && e->found == 0));
 }
 

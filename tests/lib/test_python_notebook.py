@@ -24,7 +24,8 @@ def a_failure_undoes_only_its_own_call():
         assert not c.in_transaction
         c.load("sale", read(c, "select 1 n"), schema="pg_temp")
         c.execute("savepoint mine; insert into sale values (2)")
-        for sql in "select shpo from sale", "insert into sale values (3); select 1 / 0", "select '24:00'::time", "selec":
+        for sql in ("select shpo from sale", "insert into sale values (3); select 1 / 0", "select '24:00'::time",
+                    "selec"):
             with raises(rustdb.DatabaseError):
                 read(c, sql)
         for table, sql in ("sale", "select 1.5 n"), ("sale", "select 1 other"), ("pg_catalog", "select 1 xmin"):
@@ -166,6 +167,7 @@ def money_and_vectors_are_numbers_on_request():
 
 
 run(a_failure_undoes_only_its_own_call, an_interrupt_undoes_only_its_own_call, a_text_may_still_control_its_transaction,
-    a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies, a_query_names_frames_in_variables,
-    an_earlier_level_names_no_frames, infinite_times_become_the_ends_of_pythons_range,
-    nanoseconds_are_rounded_with_a_warning, money_and_vectors_are_numbers_on_request)
+    a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies,
+    a_query_names_frames_in_variables, an_earlier_level_names_no_frames,
+    infinite_times_become_the_ends_of_pythons_range, nanoseconds_are_rounded_with_a_warning,
+    money_and_vectors_are_numbers_on_request)

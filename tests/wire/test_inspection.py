@@ -42,7 +42,8 @@ def files_are_read():
     c, name = server.connect(), f"{server.data}/notes"
     pathlib.Path(name).write_text("größe" * 100_000)
     expect(c, f"select length(pg_read_file('notes')), length(pg_read_binary_file('{name}'))", "500000|700000")
-    expect(c, "select pg_read_file('notes', 2, 4), pg_read_file('notes', -3, 10), pg_read_file('notes', 700001, 1)", "öß|ße|")
+    expect(c, "select pg_read_file('notes', 2, 4), pg_read_file('notes', -3, 10), pg_read_file('notes', 700001, 1)",
+           "öß|ße|")
     expect(c, "select pg_read_file('missing', 0, 1, true) is null, pg_stat_file('missing', true) is null", "t|t")
     expect(c, "select size, isdir, modification > now() - interval '1h' from pg_stat_file('notes')", "700000|f|t")
     expect(c, "select (pg_stat_file('wal')).isdir, pg_read_file('/proc/meminfo') like 'MemTotal%'", "t|t")
@@ -83,7 +84,8 @@ def the_control_file_follows_checkpoints():
     redo_file = "select name from pg_control_checkpoint() join pg_ls_waldir() on name = redo_wal_file"
     assert re.fullmatch("00000001[0-9A-F]{16}", value(admin, redo_file))
     expect(app, "select pg_walfile_name(redo_lsn) = redo_wal_file, pg_walfile_name('0/0') <= redo_wal_file,"
-                " pg_walfile_name('FFFF/0') = pg_walfile_name(pg_current_wal_lsn()) from pg_control_checkpoint()", "t|t|t")
+                " pg_walfile_name('FFFF/0') = pg_walfile_name(pg_current_wal_lsn()) from pg_control_checkpoint()",
+           "t|t|t")
     assert value(server.connect(compatibility_level="0.5"), redo_file) in os.listdir(f"{server.data}/wal")
     expect(app, "select * from pg_control_recovery()", "0/0|0|0/0|0/0|f")
     expect(admin, "select bytes_per_wal_segment = (select max(size) from pg_ls_waldir()), max_identifier_length"

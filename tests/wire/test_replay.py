@@ -182,7 +182,8 @@ def the_summary_tells_what_a_replay_is_worth():
     for copy in a, b:
         run(copy, "drop table t")
     text = replay_text(file, a, b, "--allow-writes")
-    assert "most requests fail on both" in text and "In all, --to takes" in text and "RustDB as PostgreSQL 15" in text, text
+    assert "most requests fail on both" in text and "In all, --to takes" in text, text
+    assert "RustDB as PostgreSQL 15" in text, text
     assert replay(file, a, b, "--allow-writes", "--fail-errors", status=1)["mostly_fails"]
 
 

@@ -17,12 +17,12 @@ STATIC_ASSERT(JOINT_HEAD_BYTES_MAX + INDEX_KEY_STORED_MAX <= BTREE_ENTRY_MAX, "n
 static void choose_joint(const CatIndex *x, CatSections *s)
 {
     bool has_joined = false;
-    for (uint8_t k = 0; k < x->n_keys; k++) {
+    for (unsigned k = 0; k < x->n_keys; k++) {
         const IndexClass *class = s->classes[k];
         if (class->compares && class->n_operators == 0 && s->n_leads < JOINT_LEADS_MAX) {
-            s->leads[s->n_leads++] = k;
+            s->leads[s->n_leads++] = (uint8_t)k;
         } else if (class->one_key && !has_joined) {
-            s->joined = k;
+            s->joined = (uint8_t)k;
             has_joined = true;
         }
     }
