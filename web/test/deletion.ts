@@ -5,7 +5,7 @@ import { ident, literal } from '../src/lib/sql';
 import { button, consoleTest, eventually, newPage, ODD, ORIGIN, screenshot, signIn, sql, whileLocked } from './browser';
 import { cell, cellAt, cells, openTable, submit } from './table_page';
 
-const odd = ident(ODD.text);
+const odd = ident(`${ODD.text}2`); // Another case leaves a table with the plain name.
 const effects = (page: Page) => () => page.getByLabel('Effects on other rows').locator('p').allTextContents();
 
 async function check(page: Page, ...rows: number[]): Promise<void> {
@@ -30,7 +30,7 @@ consoleTest('checked rows are deleted after a warning of cascades', 'Tables', SH
   await eventually(effects(page), [
     'is prevented by 1 row of debt (land, n)',
     'also deletes 2 rows of sale (land, n)',
-    `also deletes any referencing rows of ${ODD.shown} (sale), through sale`,
+    `also deletes any referencing rows of ${ODD.shown}2 (sale), through sale`,
   ]);
   await button(page, 'Delete').click();
   await page.getByText('violates foreign key constraint').waitFor();
@@ -42,7 +42,7 @@ consoleTest('checked rows are deleted after a warning of cascades', 'Tables', SH
   await eventually(effects(page), [
     'also deletes 3 rows of sale (land, n)',
     'sets NULL in 1 row of visit (land, n)',
-    `also deletes any referencing rows of ${ODD.shown} (sale), through sale`,
+    `also deletes any referencing rows of ${ODD.shown}2 (sale), through sale`,
   ]);
   await screenshot(page, 'cascades');
   await submit(page, 'Delete');
