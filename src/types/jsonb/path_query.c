@@ -73,11 +73,11 @@ static Status give_copy(const Query *q, const Vector *from)
     if (vec_is_null(from, q->row)) {
         return give_null(q);
     }
-    const StrView *value = vec_at(from, q->row);
     if (q->out->phys != P_STR) {
-        memcpy(vec_at(q->out, q->row), value, phys_bytes((PhysType)q->out->phys));
+        memcpy(vec_at(q->out, q->row), vec_at(from, q->row), phys_bytes((PhysType)q->out->phys));
         return ST_OK;
     }
+    const StrView *value = vec_at(from, q->row);
     return heap_str(&q->out->heap, strview_ptr(value), value->len, vec_at(q->out, q->row))
                ? ST_OK
                : ctx_nomem(q->fx->cx, value->len);
