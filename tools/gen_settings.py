@@ -88,7 +88,7 @@ OWN = [
      'Sets how much log is kept for a replica that lags; beyond it the replica copies the data again.', '4096', 0, 2**30, None),
     ('cluster_route', 'enum', 'user', '', CLUSTER,
      'Selects the node that serves a new connection: the leader, the least loaded replica, the node that took it, or the group that this node leads.',
-     'leader', 0, 0, 'leader,replica,local,any'),
+     'leader', 0, 0, 'leader,replica,local,any,direct'),
     ('cluster_key', 'string', 'user', '', CLUSTER,
      'Names a distributed table and a key as TABLE:VALUE; the group that owns the key serves a new connection.', '', 0, 0, None),
     ('cluster_ship_calls', 'bool', 'user', '', CLUSTER,

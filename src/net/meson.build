@@ -8,6 +8,7 @@ net_sources = files(
   'cluster/member.c',
   'cluster/parked.c',
   'cluster/relayed.c',
+  'cluster/reuse.c',
   'cluster/uplink.c',
   'connection.c',
   'connection_log.c',

@@ -134,6 +134,8 @@ typedef struct Dialing {
 typedef struct ClusterState {
     const ServerCluster *ops; /* NULL on a single server */
     _Atomic bool is_deposed, ends_pinned;
+    _Atomic uint32_t n_unused;    /* connections that have been released (cluster/reuse.h) */
+    _Atomic uint64_t n_handshakes; /* of the uplinks that this server has dialed */
     int64_t hung_since_us; /* when the clock first found the engine stopped and the disk hung; 0 = it has not */
     Mutex mutex; /* RANK_WAL_WAIT; guards the rest */
     VEC(FenceWaiter) waiters;

@@ -24,10 +24,10 @@ static const Departure *departure_of(const Connection *c)
 
 /* ---- who ---- */
 
-/* No other node can stand in for a leader that is used by the route `local`. */
+/* No other node can stand in for a leader that is used by the route `local` or `direct`. */
 static bool has_alternative(const Connection *c, ClusterRoute route)
 {
-    return route != CLUSTER_ROUTE_LOCAL || engine_is_follower(server_engine(c->server));
+    return !cluster_route_is_local(route) || engine_is_follower(server_engine(c->server));
 }
 
 /* These are the operator's ways to a drained node. */

@@ -673,6 +673,7 @@ bool login_seek_node(Connection *c)
                                .client = &l->from,
                                .group = pg(c)->key_group,
                                .opening = opening_of(c),
+                               .reuse = relay_reuse(c),
                                .since_us = l->heard_us};
     err_clear(err);
     Status st = c->draining || server_is_draining(c->server) ? err_set(err, ST_CANNOT_CONNECT_NOW, NULL)

@@ -232,10 +232,18 @@ static bool may_park(const Connection *c)
     return c->tunnel == NULL && !server_is_draining(c->server) && engine_state(server_engine(c->server), NULL) == ST_OK;
 }
 
+/* A session with the route `direct` belongs to the leader from the moment that its server leads. */
+static bool follows_leader(const Connection *c)
+{
+    const ClusterRoute route = pg(c)->route;
+    return route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY ||
+           (route == CLUSTER_ROUTE_DIRECT && !engine_is_follower(server_engine(c->server)));
+}
+
 bool move_if_due(Connection *c)
 {
     PgState *state = pg(c);
-    if (state->route != CLUSTER_ROUTE_LEADER && state->route != CLUSTER_ROUTE_ANY) {
+    if (!follows_leader(c)) {
         return false;
     }
     const bool keeps_client = c->relayed != NULL || may_park(c);
@@ -406,6 +414,7 @@ static void seek(Connection *c)
                                .client = &client,
                                .group = goes_home ? 0 : head.key_group,
                                .opening = strbuf_str(&m->bytes),
+                               .reuse = relay_reuse(c),
                                .waits_on = true,
                                .since_us = m->since_us};
     if (uplink_find(c, &order, NULL) != ST_OK || c->fd < 0) {

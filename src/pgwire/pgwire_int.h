@@ -9,6 +9,7 @@
 
 #include "auth/scram.h"
 #include "base/try.h"
+#include "net/cluster/uplink.h"
 #include "net/protocol.h"
 #include "pgwire/order.h"
 #include "pgwire/pgwire.h"
@@ -111,6 +112,8 @@ void session_counted_out(Connection *c);
 
 /* ---- relay.c ---- */
 
+/* Returns whether the uplinks of sessions may be reused, which depends on the cluster's active format. */
+UplinkReuse relay_reuse(const Connection *c);
 /* Starts relaying the client over the connection's uplink, beginning with this start-up packet. */
 void relay_begin(Connection *c, Str packet);
 /* Starts relaying a session that has moved to the uplink's node, passing on the bytes already read from either side. */

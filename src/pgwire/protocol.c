@@ -5,6 +5,7 @@
 
 #include "base/guard.h"
 #include "base/observe/log_record.h"
+#include "net/cluster/reuse.h"
 #include "pgwire/pgwire_int.h"
 #include "session/cluster/carry.h"
 #include "session/log/server_log.h"
@@ -256,6 +257,18 @@ static bool has_caught_up(Connection *c)
     return st == ST_OK;
 }
 
+/* The answers to what came before it may still be queued. */
+static void take_terminate(Connection *c)
+{
+    pgwire_close_session(c, SESSION_END_ASKED);
+    if (connection_is_reusable(c) && pg(c)->has_logged_in && outq_queued_bytes(&c->out) == 0 && !c->broken &&
+        wire_pending_bytes(&pg(c)->in) == 0) {
+        connection_release(c, RELAY_RELEASED);
+    } else {
+        connection_finish(c);
+    }
+}
+
 static void take_message(Connection *c, const WireFrame *frame)
 {
     Error *err = &c->scratch->err;
@@ -281,10 +294,7 @@ static void take_message(Connection *c, const WireFrame *frame)
         }
         break;
     case ORDER_PASS_OVER: break;
-    case ORDER_END: /* the answers to what came before it may still be queued */
-        pgwire_close_session(c, SESSION_END_ASKED);
-        connection_finish(c);
-        break;
+    case ORDER_END: take_terminate(c); break;
     case ORDER_WAIT:
     case ORDER_VIOLATION: connection_end(c, err); break;
     }

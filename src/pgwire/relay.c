@@ -4,7 +4,7 @@
  *
  * A side is read only while the other one has taken nearly all that it was given. The relay adds one message of its own: the error
  * with which it ends when the other node is lost. It never repeats a request. If the other node gives the session back, move.c
- * takes over.
+ * takes over. After a Terminate between requests it awaits RELAY_RELEASED, and keeps the uplink for another client.
  */
 #include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
@@ -19,11 +19,19 @@ enum { CANCEL_BYTES_MAX = 8 + SECRET_BYTES };
 struct Relay {
     RelayScan scan;
     uint64_t sent_bytes;
+    bool awaits_release; /* Terminate has been sent, and the client is not read any more. */
     /* Of a cancel request: its packet, and the nodes that are still to be asked, from the last to the first. */
     uint8_t cancel_bytes, n_nodes;
     char cancel[CANCEL_BYTES_MAX];
     uint64_t nodes[CLUSTER_VIEW_NODES_MAX];
 };
+
+static const char TERMINATE[] = {WIRE_TERMINATE, 0, 0, 0, 4};
+
+UplinkReuse relay_reuse(const Connection *c)
+{
+    return engine_reuses_relays(server_engine(c->server)) ? REUSE_AFTER_HELLO : REUSE_NEVER;
+}
 
 /* NULL: there is no memory, and the connection is broken. */
 static Relay *relay_new(Connection *c)
@@ -170,24 +178,53 @@ static bool is_dismissed(Connection *c, Str requests)
         !dismiss_if_due(c, &(IdleClient){requests, relay->sent_bytes, relay->scan.last_answer})) {
         return false;
     }
-    pass_request(c, STR_LIT("X\0\0\0\4"));
+    pass_request(c, (Str){TERMINATE, sizeof TERMINATE});
     (void)uplink_flush(c);
     uplink_close(c);
     return true;
 }
 
+/* The client closes its socket next. If the relay read that, it would close the uplink too. */
+static void note_goodbye(Connection *c, Str requests)
+{
+    Relay *relay = pg(c)->relay;
+    if (UNLIKELY(str_eq(requests, (Str){TERMINATE, sizeof TERMINATE})) && c->uplink->reuse == REUSE_AFTER_HELLO &&
+        relay->scan.has_logged_in && !relay->scan.is_over && !relay_scan_is_open(&relay->scan)) {
+        relay->awaits_release = true;
+        connection_set_deadline(c, DEADLINE_GOODBYE, CLUSTER_PATIENCE_US);
+    }
+}
+
 /* False: there are none for now. */
 static bool move_requests(Connection *c, char *buffer)
 {
-    if (!uplink_flush(c) || !c->unread) {
+    if (!uplink_flush(c) || !c->unread || pg(c)->relay->awaits_release) {
         return false;
     }
     const size_t n = connection_read(c, buffer, READ_BYTES);
     if (n > 0 && !is_dismissed(c, (Str){buffer, n})) {
+        note_goodbye(c, (Str){buffer, n});
         pass_request(c, (Str){buffer, n});
         (void)uplink_flush(c);
     }
     return n > 0 && c->unread;
+}
+
+/* `bytes` begin with one of the marks, behind which nothing is for the client. */
+static void take_mark(Connection *c, Str bytes)
+{
+    const Relay *relay = pg(c)->relay;
+    if (bytes.p[0] == RELAY_MARK && !relay->awaits_release) {
+        move_collect(c, (Str){bytes.p + 1, bytes.len - 1}, relay->sent_bytes);
+        relay_free(c);
+        return;
+    }
+    if (bytes.p[0] == RELAY_RELEASED && bytes.len == 1 && relay->awaits_release) {
+        uplink_keep(c);
+    } else {
+        uplink_close(c);
+    }
+    connection_finish(c);
 }
 
 static bool move_answers(Connection *c, char *buffer)
@@ -198,8 +235,7 @@ static bool move_answers(Connection *c, char *buffer)
         const size_t for_client = relay_scan_answers(&pg(c)->relay->scan, (Str){buffer, n});
         outq_append(&c->out, buffer, for_client);
         if (UNLIKELY(for_client < n)) {
-            move_collect(c, (Str){buffer + for_client + 1, n - for_client - 1}, pg(c)->relay->sent_bytes);
-            relay_free(c);
+            take_mark(c, (Str){buffer + for_client, n - for_client});
             n = 0;
         }
     }
@@ -230,7 +266,7 @@ Turn relay_turn(Connection *c)
         await_cancel(c);
         return TURN_DONE;
     }
-    for (unsigned round = 0; has_more && round < ROUNDS_PER_TURN; round++) {
+    for (unsigned round = 0; has_more && !c->ending && round < ROUNDS_PER_TURN; round++) {
         has_more = move_requests(c, buffer);
         if (c->fd < 0) {
             return TURN_DONE;

@@ -69,7 +69,7 @@ size_t relay_scan_requests(RelayScan *scan, Str bytes)
 
 static bool is_at_mark(const ScanStream *s, Str bytes)
 {
-    return s->seen == 0 && bytes.len > 0 && bytes.p[0] == RELAY_MARK;
+    return s->seen == 0 && bytes.len > 0 && (bytes.p[0] == RELAY_MARK || bytes.p[0] == RELAY_RELEASED);
 }
 
 size_t relay_scan_answers(RelayScan *scan, Str bytes)

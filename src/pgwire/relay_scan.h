@@ -13,6 +13,8 @@ enum { SCAN_HEAD_BYTES = 5, SCAN_KEPT_BYTES = SCAN_HEAD_BYTES + 6 }; /* type, le
 
 /* In place of a message's type, from a server to a relay: what follows is not for the client. From FEATURE_MOVING_SESSIONS. */
 enum { RELAY_MARK = '>' };
+/* Likewise: the session has ended, and the server awaits the next client (net/cluster/reuse.h). From FEATURE_REUSED_RELAYS. */
+enum { RELAY_RELEASED = '<' };
 
 /* How the last statement of a session was answered. */
 typedef enum LastAnswer { ANSWERED_OTHER, ANSWERED_COMMIT, ANSWERED_EMPTY } LastAnswer;
@@ -36,7 +38,7 @@ typedef struct RelayScan {
 
 /* Updates the state with the next bytes from the client. Returns their number, since it scans them all. */
 size_t relay_scan_requests(RelayScan *scan, Str bytes);
-/* Updates the state with the next bytes from the server, stopping before a RELAY_MARK. Returns how many it has
+/* Updates the state with the next bytes from the server, stopping before either mark. Returns how many it has
  * scanned. */
 size_t relay_scan_answers(RelayScan *scan, Str bytes);
 

@@ -100,6 +100,8 @@ TRIALS = {
         """CREATE TEMP TABLE staging (id int PRIMARY KEY); INSERT INTO staging SELECT generate_series(2, 5000);
            INSERT INTO {0}.staged TABLE staging; DROP TABLE staging""", None),
     "MOVING_STATISTICS": None,  # it stores nothing: see try_drain
+    "DIRECT_ROUTE": Trial("SELECT", "SELECT true", "SET cluster_route = direct", "55000", old_refusal="22023"),
+    "REUSED_RELAYS": None,  # SQL does not show it, and it stores nothing
     "NOTIFICATION_PARTS": None,  # SQL does not show it, and it stores nothing
     "SAVED_MOVES": Trial(
         "CREATE TABLE {0}.moved (id int, n int) {1}; CREATE INDEX ON {0}.moved (n)",

@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import re
 import socket
 import struct
 import sys
@@ -15,6 +16,8 @@ import tempfile
 import threading
 import time
 import unittest.mock
+
+import psycopg2
 
 import tap
 import web
@@ -140,6 +143,90 @@ def a_login_at_the_leader_waits_for_the_next_one():
         assert not concurrent.futures.wait([login], timeout=3).done
     await_switch(c, target)
     assert login.result() == [(str(target.node_id()),)]
+
+
+def libpq(wanted):
+    """A connection by the route `direct` to the first host that has the wanted role."""
+    connection = psycopg2.connect(
+        host=",".join(node.host for node in c.nodes), port=",".join(str(node.port) for node in c.nodes),
+        user="postgres", dbname="postgres", options="-ccluster_route=direct", target_session_attrs=wanted)
+    return stack.enter_context(contextlib.closing(connection))
+
+
+def handshakes(node):
+    return int(re.findall(rb"\nrustdb_cluster_relay_handshakes_total (\d+)", web.request(node, "GET", "/metrics").body)[0])
+
+
+def direct_sessions_need_no_relay_and_follow_the_leader():
+    def write():
+        while not stop.is_set():
+            with writer, writer.cursor() as cursor:
+                cursor.execute("insert into written values (rustdb_node_id())")
+            commits.append(1)
+
+    def place_of(connection):
+        with connection, connection.cursor() as cursor:
+            cursor.execute("select rustdb_node_id(), pg_is_in_recovery()")
+            return cursor.fetchone()
+
+    old, stop, commits = c.leader(), threading.Event(), []
+    old.rows("create table written (node bigint)")
+    before = [handshakes(node) for node in c.nodes]
+    writer, reader = libpq("primary"), libpq("standby")
+    (target,) = (node for node in c.followers() if node.port == reader.info.port)
+    assert writer.info.port == old.port and [handshakes(node) for node in c.nodes] == before
+    assert sqlstate(connect(target, cluster_route="direct").query, "insert into written values (0)") == "25006"
+    answer = web.request(target, "POST", "/query", "insert into written values (0)", {"rustdb-cluster-route": "direct"})
+    assert answer.status == 200, answer.body
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        writing = threads.submit(write)
+        try:
+            for leader in target, old:  # The reader moves too, because its node has led in between.
+                wait_until(lambda leader=leader: old.rows(f"select rustdb_switchover({leader.node_id()})"), "a job")
+                await_switch(c, leader)
+                assert place_of(reader) == (leader.node_id(), False)
+                wait_until(lambda goal=len(commits) + 2: writing.done() or len(commits) >= goal, "more commits")
+        finally:
+            stop.set()
+        writing.result()
+    assert old.rows("select count(*), count(distinct node) from written where node <> 0") == [(str(len(commits)), "2")]
+
+
+def leave(session):
+    """Ends the session, and returns when its node has closed the connection."""
+    session.sock.sendall(message(b"X"))
+    assert session.sock.recv(1) == b""
+
+
+def relayed_logins_share_one_handshake_and_nothing_else():
+    front = front_of(c)
+    front.rows("create role visitor login")
+    state = """select row(current_user, inet_client_port(), current_setting('app.secret', true), to_regclass('mine'),
+                          (select count(*) from pg_prepared_statements), (select count(*) from pg_listening_channels()),
+                          (select count(*) from pg_locks where locktype = 'advisory'))"""
+    leave(connect(front))
+    before, pids = handshakes(front), set()
+    for user in ("postgres", "visitor") * 10:
+        s = connect(front, user=user)
+        assert one(s, state) == f"({user},{s.sock.getsockname()[1]},,,0,0,0)"
+        pids.add(one(s, "select pg_backend_pid()"))
+        s.query("""set app.secret = 1; create temp table mine (); prepare p as select; listen news; commit;
+                   select pg_advisory_lock(94); begin""")
+        leave(s)
+    assert len(pids) == 20 and handshakes(front) == before
+    assert sqlstate(lambda: connect(front, user="proved", password="wrong")) == "28P01"
+
+
+def bytes_behind_a_terminate_reach_no_other_client():
+    front = front_of(c)
+    for rest in b"\0", bytes(18), message(b"Q", b"create table smuggled ()\0"):
+        for is_sent_apart in False, True:
+            s = connect(front)
+            s.sock.sendall(message(b"X") + (b"" if is_sent_apart else rest))
+            with contextlib.suppress(ConnectionError):
+                s.sock.sendall(rest)
+                assert s.sock.recv(1) == b""
+            assert front.rows("select to_regclass('smuggled')") == [(None,)]
 
 
 def dials_to(node):
@@ -339,6 +426,8 @@ with contextlib.ExitStack() as stack:
     tap.run(the_state_follows_three_moves, the_cancel_key_works_at_every_node, each_request_of_a_pipeline_runs_once,
             a_transaction_that_has_only_begun_ends_first, pinned_sessions_and_those_without_rights_end,
             the_leaders_own_clients_stay_connected, host_rules_are_checked_again, the_mark_means_nothing_from_a_client,
+            direct_sessions_need_no_relay_and_follow_the_leader, relayed_logins_share_one_handshake_and_nothing_else,
+            bytes_behind_a_terminate_reach_no_other_client,
             a_login_at_the_leader_waits_for_the_next_one, a_running_cron_job_ends_and_is_recorded,
             a_waiting_pool_dials_in_turns, a_saved_pid_names_no_other_session, the_data_of_a_failed_copy_end_first,
             a_session_outlives_the_stop_of_its_leader, a_removed_leader_ends_its_parked_clients,

@@ -89,7 +89,7 @@ bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_st
         *out_target = (ClusterTarget){.group = own};
         return true;
     }
-    uint64_t node = route == CLUSTER_ROUTE_LOCAL     ? r->self
+    uint64_t node = cluster_route_is_local(route)    ? r->self
                     : route == CLUSTER_ROUTE_REPLICA ? balance_follower(r, is_sticky)
                                                      : 0;
     if (node == 0) { /* the leader also stands in for a replica */

@@ -26,7 +26,9 @@ static Status read_route(HttpExchange *x, unsigned flags)
         return st;
     }
     value.i = (flags & ROUTE_STAYS_HERE) != 0 ? CLUSTER_ROUTE_LOCAL : value.i;
-    const bool needs_leader = (flags & ROUTE_NEEDS_LEADER) != 0 || value.i == CLUSTER_ROUTE_ANY;
+    /* A request cannot ask for a node's role and try the next host, so `direct` leads to the leader. */
+    const bool needs_leader =
+        (flags & ROUTE_NEEDS_LEADER) != 0 || value.i == CLUSTER_ROUTE_ANY || value.i == CLUSTER_ROUTE_DIRECT;
     x->cluster_route = needs_leader ? CLUSTER_ROUTE_LEADER : (ClusterRoute)value.i;
     return ST_OK;
 }
@@ -38,7 +40,7 @@ static Status find_node(HttpExchange *x, unsigned flags)
     const UplinkOrder order = {.protocol = &HTTP1_PROTOCOL,
                                .client = &client,
                                .is_sticky = (flags & ROUTE_IS_STICKY) != 0,
-                               .may_reuse = true,
+                               .reuse = REUSE_AT_ONCE,
                                .since_us = x->task->since_us};
     TRY(uplink_find(x->task, &order, &x->error));
     return x->task->uplink != NULL ? relay_begin_exchange(x, &client) : ST_OK;

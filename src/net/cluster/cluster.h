@@ -18,8 +18,15 @@ typedef enum ClusterRoute {
     CLUSTER_ROUTE_LEADER,
     CLUSTER_ROUTE_REPLICA,
     CLUSTER_ROUTE_LOCAL,
-    CLUSTER_ROUTE_ANY
+    CLUSTER_ROUTE_ANY,
+    CLUSTER_ROUTE_DIRECT
 } ClusterRoute;
+
+/* Returns whether a client with this route logs in on the node that has taken its connection. */
+static inline bool cluster_route_is_local(ClusterRoute route)
+{
+    return route == CLUSTER_ROUTE_LOCAL || route == CLUSTER_ROUTE_DIRECT;
+}
 
 /* A server of the cluster. All zero: the one that asks. */
 typedef struct ClusterTarget {

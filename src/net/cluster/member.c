@@ -85,10 +85,13 @@ void server_write_route_metrics(Server *s, StrBuf *out)
     }
     s->cluster.ops->view(s->cluster.ops->arg, &view);
     mutex_lock(&s->table);
-    const uint32_t relayed = s->relayed;
+    const uint32_t relayed = s->relayed - atomic_load(&s->cluster.n_unused);
     mutex_unlock(&s->table);
     metrics_write_gauge(out, "rustdb_cluster_relayed_connections",
                         "Connections by which other nodes relay clients to this one.", relayed);
+    metrics_write_counter(out, "rustdb_cluster_relay_handshakes_total",
+                          "Connections that this node has opened to relay clients.",
+                          (double)atomic_load(&s->cluster.n_handshakes));
     metrics_write_counter(out, "rustdb_cluster_offloaded_statements_total",
                           "Statements that a follower has computed for this node.", (double)view.offloaded);
     metrics_write_counter(out, "rustdb_cluster_failed_offloads_total",
@@ -198,6 +201,14 @@ bool server_ends_pinned(const Server *s)
     return atomic_load(&s->cluster.ends_pinned);
 }
 
+static void wake_if_unused(void *arg, Connection *c)
+{
+    (void)arg;
+    if ((atomic_load(&c->traits) & CLIENT_IS_ABSENT) != 0) {
+        connection_poke(c, SIGNAL_WAKE);
+    }
+}
+
 void server_wake_sessions(Server *s, bool ends_pinned)
 {
     size_t cursor = 0;
@@ -210,6 +221,7 @@ void server_wake_sessions(Server *s, bool ends_pinned)
         }
     }
     mutex_unlock(&s->table);
+    connections_each(s, wake_if_unused, NULL);
 }
 
 /* ---- deposed ---- */

@@ -2,7 +2,7 @@
  * net/cluster/relayed.c: the facts of a relayed client as bytes, and the server's end of a connection that another node has dialed.
  *
  * The facts are a list of fields, each one byte of length and that many bytes; a field of no bytes ends it. Texts include their zero.
- * A reader passes over fields behind those that it knows, so a later release can add some.
+ * A reader passes over further fields of a length that it does not know, so a later release can add some.
  */
 #include "net/cluster/relayed.h"
 
@@ -73,6 +73,9 @@ void relayed_client_encode(const RelayedClient *r, StrBuf *out)
     if (r->parcel_bytes != 0) {
         put_field(out, &r->parcel_bytes, sizeof r->parcel_bytes);
     }
+    if (r->is_reusable) {
+        put_field(out, r->reuse_key, sizeof r->reuse_key);
+    }
     strbuf_putc(out, '\0');
 }
 
@@ -109,7 +112,7 @@ static bool take_text(Str *io_bytes, char *out, size_t room)
 static bool read_facts(const uint8_t facts[FACT_BYTES], RelayedClient *r)
 {
     Client *c = &r->client;
-    if (facts[FACT_ROUTE] > CLUSTER_ROUTE_ANY || facts[FACT_PROTOCOL] == CLIENT_LIBRARY ||
+    if (facts[FACT_ROUTE] > CLUSTER_ROUTE_DIRECT || facts[FACT_PROTOCOL] == CLIENT_LIBRARY ||
         facts[FACT_PROTOCOL] >= CLIENT_PROTOCOLS || facts[FACT_FAMILY] > NET_IPV6 ||
         facts[FACT_BINDING_BYTES] > TLS_BINDING_BYTES_MAX) {
         return false;
@@ -125,6 +128,24 @@ static bool read_facts(const uint8_t facts[FACT_BYTES], RelayedClient *r)
     c->has_authorities = facts[FACT_HAS_AUTHORITIES] != 0;
     c->tls.has_certificate = facts[FACT_HAS_CERTIFICATE] != 0;
     c->tls.bits = (int32_t)load_u32(facts + FACT_BITS);
+    return true;
+}
+
+/* Their lengths tell them apart. */
+static bool take_optional_fields(Str *io_bytes, RelayedClient *r)
+{
+    Str field;
+    do {
+        if (!take_field(io_bytes, &field)) {
+            return false;
+        }
+        if (field.len == sizeof r->parcel_bytes) {
+            r->parcel_bytes = load_u32(field.p);
+        } else if (field.len == sizeof r->reuse_key) {
+            r->is_reusable = true;
+            memcpy(r->reuse_key, field.p, field.len);
+        }
+    } while (field.len > 0);
     return true;
 }
 
@@ -144,12 +165,7 @@ bool relayed_client_decode(Str *io_bytes, RelayedClient *out_client)
                     take_text(io_bytes, c->tls.serial, sizeof c->tls.serial) &&
                     take_text(io_bytes, c->common_name, sizeof c->common_name) &&
                     take_text(io_bytes, c->distinguished_name, sizeof c->distinguished_name);
-    Str field = {0};
-    is_valid = is_valid && take_field(io_bytes, &field);
-    r.parcel_bytes = field.len == sizeof r.parcel_bytes ? load_u32(field.p) : 0;
-    while (is_valid && field.len > 0) {
-        is_valid = take_field(io_bytes, &field);
-    }
+    is_valid = is_valid && take_optional_fields(io_bytes, &r);
     if (is_valid) {
         memcpy(out_client, &r, sizeof r);
     }

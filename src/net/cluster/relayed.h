@@ -9,6 +9,8 @@
 
 #include "net/login.h"
 
+enum { REUSE_KEY_BYTES = 16 };
+
 typedef struct RelayedClient {
     Client client;
     ClusterRoute route;
@@ -17,6 +19,8 @@ typedef struct RelayedClient {
     uint8_t binding_bytes;
     uint8_t binding[TLS_BINDING_BYTES_MAX]; /* tls_binding of the client's own connection */
     uint32_t parcel_bytes; /* so many bytes, before the client's, describe a session that goes on; 0 = it logs in */
+    bool is_reusable;      /* the connection between the nodes may serve another client after this one (reuse.h) */
+    uint8_t reuse_key[REUSE_KEY_BYTES];
     bool is_handed;        /* this server has the client's own socket; not sent */
 } RelayedClient;
 

@@ -4,6 +4,7 @@
 #include "net/cluster/uplink.h"
 
 #include "base/try.h"
+#include "net/cluster/reuse.h"
 #include "net/server_int.h"
 
 enum {
@@ -70,6 +71,7 @@ void uplink_keep(Connection *c)
 {
     ClusterState *cluster = &c->server->cluster;
     Uplink *u = detach(c);
+    ASSERT(u->reuse != REUSE_NEVER);
     u->idle_since_us = os_monotonic_us();
     mutex_lock(&cluster->mutex);
     const bool is_kept = !u->is_ending && outq_queued_bytes(&u->out) == 0 && cluster->n_idle < IDLE_MAX;
@@ -84,12 +86,17 @@ void uplink_keep(Connection *c)
     }
 }
 
-static Uplink *take_idle(ClusterState *cluster, ClusterTarget target, ClusterRoute route)
+static bool suits(const Uplink *u, ClusterTarget target, const UplinkOrder *order)
+{
+    return u->target.node == target.node && u->target.group == target.group && u->route == order->client->route &&
+           u->reuse == order->reuse;
+}
+
+static Uplink *take_idle(ClusterState *cluster, ClusterTarget target, const UplinkOrder *order)
 {
     mutex_lock(&cluster->mutex);
     Uplink **at = &cluster->idle;
-    while (*at != NULL &&
-           ((*at)->target.node != target.node || (*at)->target.group != target.group || (*at)->route != route)) {
+    while (*at != NULL && !suits(*at, target, order)) {
         at = &(*at)->next_idle;
     }
     Uplink *u = *at;
@@ -130,29 +137,44 @@ void uplinks_expire(Server *s, int64_t now_us)
 
 /* ---- opening ---- */
 
-static void put_hello(const UplinkOrder *order, StrBuf *out)
+static void put_hello(const Protocol *protocol, const RelayedClient *client, StrBuf *out)
 {
-    relayed_client_encode(order->client, out);
-    strbuf_puts(out, order->protocol->alpn);
+    relayed_client_encode(client, out);
+    strbuf_puts(out, protocol->alpn);
 }
 
-static Status dial(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err, ClusterSocket *out_socket)
+static int64_t timeout_us_of(const UplinkOrder *order)
+{
+    const int64_t waited_us = order->is_last ? DIAL_MAX_US : os_monotonic_us() - order->since_us;
+    return waited_us < DIAL_MIN_US ? DIAL_MIN_US : waited_us < DIAL_MAX_US ? waited_us : DIAL_MAX_US;
+}
+
+static Status send_hello(Ctx *cx, Server *s, Uplink *u, Str hello, int64_t timeout_us)
+{
+    const ServerCluster *ops = s->cluster.ops;
+    if (u->socket.fd >= 0) {
+        return reuse_greet(u->socket, u->reuse_key, hello, timeout_us, cx->err);
+    }
+    TRY(ops->dial(ops->arg, cx, u->target, u->route, hello, timeout_us, &u->socket));
+    atomic_fetch_add(&s->cluster.n_handshakes, 1);
+    return ST_OK;
+}
+
+/* Waits until the uplink's server agrees to serve the client. It dials unless the uplink has a socket. */
+static Status introduce_client(Connection *c, Uplink *u, const UplinkOrder *order, Error *err)
 {
     Server *s = c->server;
-    const ServerCluster *ops = s->cluster.ops;
-    const int64_t waited_us = order->is_last ? DIAL_MAX_US : os_monotonic_us() - order->since_us;
-    const int64_t timeout_us = waited_us < DIAL_MIN_US   ? DIAL_MIN_US
-                               : waited_us < DIAL_MAX_US ? waited_us
-                                                         : DIAL_MAX_US;
+    RelayedClient client = *order->client;
     StrBuf hello;
     Ctx cx;
+    client.is_reusable = u->reuse == REUSE_AFTER_HELLO;
+    memcpy(client.reuse_key, u->reuse_key, sizeof client.reuse_key);
     ctx_init(&cx, err, &s->budget, NULL);
     strbuf_init(&hello, &s->budget);
-    put_hello(order, &hello);
+    put_hello(order->protocol, &client, &hello);
     worker_wait_begin(c);
-    const Status st = hello.failed ? ctx_nomem(&cx, hello.len)
-                                   : ops->dial(ops->arg, &cx, target, order->client->route, strbuf_str(&hello),
-                                               timeout_us, out_socket);
+    const Status st =
+        hello.failed ? ctx_nomem(&cx, hello.len) : send_hello(&cx, s, u, strbuf_str(&hello), timeout_us_of(order));
     worker_wait_end(c);
     strbuf_done(&hello);
     return st;
@@ -186,12 +208,11 @@ void uplink_expect_refusals(Connection *c)
 }
 
 /* F7. ST_WOULD_BLOCK: it is not this client's turn. A last attempt does not wait for one. */
-static Status dial_in_turn(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err,
-                           ClusterSocket *out_socket)
+static Status dial_in_turn(Connection *c, Uplink *u, const UplinkOrder *order, Error *err)
 {
     ClusterState *cluster = &c->server->cluster;
     mutex_lock(&cluster->mutex);
-    Dialing *d = order->is_last ? NULL : dialing_of_locked(cluster, target);
+    Dialing *d = order->is_last ? NULL : dialing_of_locked(cluster, u->target);
     const bool has_turn = d != NULL && d->count < (d->failed_us != 0 ? 1 : DIALS_MAX) &&
                           os_monotonic_us() >= d->failed_us + DIAL_AGAIN_US;
     if (has_turn) {
@@ -199,9 +220,9 @@ static Status dial_in_turn(Connection *c, ClusterTarget target, const UplinkOrde
     }
     mutex_unlock(&cluster->mutex);
     if (!has_turn) {
-        return d == NULL ? dial(c, target, order, err, out_socket) : ST_WOULD_BLOCK;
+        return d == NULL ? introduce_client(c, u, order, err) : ST_WOULD_BLOCK;
     }
-    const Status st = dial(c, target, order, err, out_socket);
+    const Status st = introduce_client(c, u, order, err);
     mutex_lock(&cluster->mutex);
     d->count--;
     d->failed_us = st != ST_OK ? os_monotonic_us() : 0;
@@ -209,29 +230,45 @@ static Status dial_in_turn(Connection *c, ClusterTarget target, const UplinkOrde
     return st;
 }
 
-Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
+/* ST_END: no idle uplink to the target is left. */
+static Status reuse_idle(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
 {
-    Server *s = c->server;
-    const ClusterRoute route = order->client->route;
-    ASSERT(c->uplink == NULL && c->relayed == NULL);
-    for (Uplink *u; order->may_reuse && (u = take_idle(&s->cluster, target, route)) != NULL; destroy(s, u)) {
+    Status st = ST_END;
+    for (Uplink *u; st == ST_END && (u = take_idle(&c->server->cluster, target, order)) != NULL;) {
         if (is_still_open(u)) {
+            st = u->reuse == REUSE_AFTER_HELLO ? introduce_client(c, u, order, err) : ST_OK;
+        }
+        if (st == ST_OK) {
             return attach(c, u, err);
         }
+        destroy(c->server, u);
     }
-    Uplink *u = mem_alloc0(&s->budget, sizeof *u);
+    return st;
+}
+
+static Status open_new(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
+{
+    Server *s = c->server;
+    Uplink *u = mem_alloc(&s->budget, sizeof *u);
     if (u == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    const Status st = dial_in_turn(c, target, order, err, &u->socket);
+    *u = (Uplink){.socket.fd = -1, .target = target, .route = order->client->route, .reuse = order->reuse};
+    os_random_bytes(u->reuse_key, sizeof u->reuse_key);
+    const Status st = dial_in_turn(c, u, order, err);
     if (st != ST_OK) {
         mem_free(&s->budget, u, sizeof *u);
         return st;
     }
     outq_init(&u->out, &s->budget);
-    u->target = target;
-    u->route = route;
     return attach(c, u, err);
+}
+
+Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
+{
+    ASSERT(c->uplink == NULL && c->relayed == NULL);
+    const Status st = order->reuse != REUSE_NEVER ? reuse_idle(c, target, order, err) : ST_END;
+    return st == ST_END ? open_new(c, target, order, err) : st;
 }
 
 /* ---- within the node ---- */
@@ -261,7 +298,7 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
     Server *s = c->server;
     StrBuf hello;
     strbuf_init(&hello, &s->budget);
-    put_hello(order, &hello);
+    put_hello(order->protocol, order->client, &hello);
     Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening}};
     net_poller_remove(&s->poller, c->fd);
     connection_share_socket(c, false);

@@ -10,6 +10,13 @@
 
 #include "net/cluster/relayed.h"
 
+/* Whether an uplink may serve one client after another. */
+typedef enum UplinkReuse {
+    REUSE_NEVER,
+    REUSE_AT_ONCE,     /* the protocol describes the client anew in each request */
+    REUSE_AFTER_HELLO, /* the other node releases it, and is greeted for the next client (reuse.h) */
+} UplinkReuse;
+
 typedef struct Uplink {
     OutQueue out;   /* the owner commits bytes with LSN_NONE */
     bool is_ending; /* nothing more can be sent */
@@ -18,6 +25,8 @@ typedef struct Uplink {
     ClusterSocket socket;
     ClusterTarget target;
     ClusterRoute route;
+    UplinkReuse reuse;
+    uint8_t reuse_key[REUSE_KEY_BYTES];
     bool unread, unwritable, watch_write;
     int64_t idle_since_us;
     struct Uplink *next_idle;
@@ -29,7 +38,7 @@ typedef struct UplinkOrder {
     uint32_t group;   /* see ServerCluster.choose */
     bool is_sticky;   /* likewise */
     Str opening;      /* see HandedClient; without one the client's socket stays with this server */
-    bool may_reuse;   /* one that uplink_keep has kept will do */
+    UplinkReuse reuse; /* whether one that uplink_keep has kept will do */
     bool is_last;     /* no attempt will follow this one, so it is given the longest time */
     bool waits_on;    /* the caller bounds the wait, in place of CLUSTER_PATIENCE_US */
     int64_t since_us; /* the client waits since then */

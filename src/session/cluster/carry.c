@@ -34,6 +34,11 @@ bool engine_moves_sessions(const Engine *e)
     return feature_is_active(e->catalog, FEATURE_MOVING_SESSIONS);
 }
 
+bool engine_reuses_relays(const Engine *e)
+{
+    return feature_is_active(e->catalog, FEATURE_REUSED_RELAYS);
+}
+
 static Status stop_at_channel(void *arg, Str channel)
 {
     (void)arg, (void)channel;

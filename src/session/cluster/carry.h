@@ -37,6 +37,9 @@ void session_carry(const Session *s, StrBuf *out);
 /* Returns whether the cluster's active format allows sessions to move. It may be called at any time. */
 bool engine_moves_sessions(const Engine *e);
 
+/* Returns whether it allows a connection between nodes to relay one session after another. It may be called at any time. */
+bool engine_reuses_relays(const Engine *e);
+
 /* Returns whether the session is marked as mobile. It may be called at any time. */
 bool session_is_mobile(const Session *s);
 

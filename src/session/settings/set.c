@@ -11,6 +11,7 @@
 #include "base/minmax.h"
 #include "catalog/objects/search.h"
 #include "catalog/objects/tablespace.h"
+#include "catalog/upgrade/features.h"
 #include "session/access/caller.h"
 #include "session/access/restoring.h"
 #include "session/access/setting_rights.h"
@@ -106,6 +107,14 @@ static void notify_long_name(Session *s, Str name)
     }
 }
 
+/* A node of an earlier release could neither read the stored value nor take over a session that has it. */
+static Status check_route(Session *s, Str route)
+{
+    return str_eq_ascii_nocase(route, STR_LIT("direct"))
+               ? feature_require(s->engine->catalog, FEATURE_DIRECT_ROUTE, "direct", &s->error)
+               : ST_OK;
+}
+
 static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[CANONICAL_BYTES])
 {
     if (io_value->p == NULL) {
@@ -114,6 +123,7 @@ static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[
     switch (id) {
     case SETTING_application_name: notify_long_name(s, *io_value); return ST_OK;
     case SETTING_as_of: return as_of_canonical(s, io_value, buf);
+    case SETTING_cluster_route: return check_route(s, *io_value);
     case SETTING_default_text_search_config: return canonical_search_config(io_value, buf);
     case SETTING_TimeZone: return canonical_zone(s, io_value, buf);
     default: return ST_OK;
