@@ -55,7 +55,7 @@ groups:
           description: "The log of {{ $labels.instance }} has the cause."
 
       - alert: RustDBArchiveFails
-        expr: increase(rustdb_archive_failures_total[1m]) > 0
+        expr: rustdb_archive_failing > 0
         for: 5m
         labels:
           severity: critical

@@ -17,6 +17,7 @@ backup_sources = files(
   'retention.c',
   'series.c',
   'series_check.c',
+  'series_mark.c',
   'start.c',
   'tar.c',
   'unpack.c',

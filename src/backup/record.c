@@ -4,6 +4,7 @@
 #include "backup/record.h"
 
 #include "backup/checksum.h"
+#include "base/minmax.h"
 #include "base/observe/metrics_text.h"
 #include "os/thread.h"
 #include "storage/archive/side_file.h"
@@ -226,23 +227,7 @@ BackupCheck backup_record_check(BackupRecord *record)
     return check;
 }
 
-static void write_check_metrics(const BackupCheck *check, StrBuf *out)
-{
-    metrics_write_gauge(out, "rustdb_backup_check_failing",
-                        "1 if the last check of the scheduled backups has found damage, or has failed.",
-                        check->state == BACKUP_CHECK_DAMAGED || check->state == BACKUP_CHECK_FAILED);
-    metrics_write_gauge(out, "rustdb_backup_check_timestamp_seconds",
-                        "When the scheduled backups were last checked; 0 if they were not.",
-                        (double)check->checked_us / 1e6);
-    metrics_write_gauge(out, "rustdb_backup_restorable_from_timestamp_seconds",
-                        "Start of the span that the last check has found restorable; 0 without one.",
-                        (double)check->from_us / 1e6);
-    metrics_write_gauge(out, "rustdb_backup_restorable_until_timestamp_seconds",
-                        "End of the span that the last check has found restorable; 0 without one.",
-                        (double)check->until_us / 1e6);
-}
-
-void backup_record_write_metrics(BackupRecord *record, StrBuf *out)
+void backup_record_write_metrics(BackupRecord *record, int64_t last_backup_us, StrBuf *out)
 {
     unsigned running = 0;
     mutex_lock(&record->mutex);
@@ -257,7 +242,6 @@ void backup_record_write_metrics(BackupRecord *record, StrBuf *out)
     metrics_write_counter(out, "rustdb_backup_sent_bytes_total", "Bytes of base backups.", (double)record->sent_bytes);
     metrics_write_gauge(out, "rustdb_backup_last_success_timestamp_seconds",
                         "When the last complete backup was sent, in seconds since 1970; 0 if none is known.",
-                        newest != NULL ? (double)newest->stop_us / 1e6 : 0);
-    write_check_metrics(&record->check, out);
+                        (double)MAX(last_backup_us, newest != NULL ? newest->stop_us : 0) / 1e6);
     mutex_unlock(&record->mutex);
 }

@@ -72,7 +72,7 @@ STATUS backup_record_list(Ctx *cx, BackupRecord *record, BackupEntries *io_entri
 void backup_record_set_check(BackupRecord *record, const BackupCheck *check);
 /* Returns a copy of the result that backup_record_set_check has stored. */
 BackupCheck backup_record_check(BackupRecord *record);
-/* Appends the metrics of backups and of their last check in Prometheus's text format. */
-void backup_record_write_metrics(BackupRecord *record, StrBuf *out);
+/* Appends the metrics of backups in Prometheus's text format. `last_backup_us` may be that of another node's backup. */
+void backup_record_write_metrics(BackupRecord *record, int64_t last_backup_us, StrBuf *out);
 
 #endif

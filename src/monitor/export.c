@@ -12,6 +12,7 @@
 #include "session/engine/archiving.h"
 #include "session/feed/engine_feed.h"
 #include "session/stats/counts.h"
+#include "storage/archive/backup_status.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -222,7 +223,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     TRY(write_transactions(cx, e, out));
     archiving_write_metrics(cx, e, out);
     write_log(engine_store(e), out);
-    backup_record_write_metrics(e->backups, out);
+    backup_record_write_metrics(e->backups, backup_status(engine_store(e)).last_backup_us, out);
     engine_encryption_metrics(e, out);
     stale_indexes_write_metrics(cx, e, out);
     write_memory(e, out);

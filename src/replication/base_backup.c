@@ -21,10 +21,12 @@
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
 #include "replication/sealed_files.h"
+#include "session/engine/engine_int.h"
 #include "session/foreign_command.h"
 #include "distributed/backup/backup.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
+#include "storage/archive/backup_status.h"
 #include "storage/archive/side_file.h"
 #include "storage/copy/store_copy.h"
 #include "storage/seal/encryption.h"
@@ -571,6 +573,9 @@ static void record_end(Backup *b, Status outcome)
         log_line(engine_log(s->engine), LOG_NOTICE, "backup %" PRIu64 " failed: %s", entry->id, entry->error);
     }
     backup_record_update(s->sys.backups, entry);
+    if (outcome == ST_OK && !entry->is_discarded && !engine_follows(s->engine)) {
+        backup_status_set_last_backup(b->store, entry->stop_us);
+    }
 }
 
 static void end_backup(Replication *r, Status outcome)

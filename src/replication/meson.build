@@ -9,6 +9,7 @@ replication_sources = files(
   'parse.c',
   'physical.c',
   'run.c',
+  'schedule_metrics.c',
   'scheduled.c',
   'sealed_files.c',
 )

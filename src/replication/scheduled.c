@@ -8,12 +8,13 @@
 #include "backup/claim.h"
 #include "backup/record.h"
 #include "backup/series_check.h"
+#include "backup/series_mark.h"
 #include "base/minmax.h"
-#include "base/observe/metrics_text.h"
 #include "base/text/schedule.h"
 #include "base/try.h"
 #include "distributed/backup/backup.h"
 #include "replication/own_backup.h"
+#include "replication/schedule_metrics.h"
 #include "s3/location.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
@@ -25,7 +26,8 @@ enum {
     FIRST_RETRY_S = 5,
     RETRY_S_MAX = 3600,
     LOOK_S = 10,
-    CHECK_S_MIN = 60, /* a longer check pauses for a backup that is due */
+    ABSENT_LOOK_S = 3, /* while the backup directory or the archive cannot be opened */
+    CHECK_S_MIN = 60,  /* a longer check pauses for a backup that is due */
     CHECK_S_MAX = 600,
     CLOCK_SKEW_S = 60,
     CLAIM_WAIT_US = 250000,
@@ -59,13 +61,13 @@ typedef struct BackupScheduler {
     _Atomic bool has_stopped;
 
     /* Written by the thread alone. Times are microseconds since 1970, 0 = none. */
-    _Atomic int64_t next_us, oldest_us, newest_us;
-    _Atomic uint64_t n_stored, stored_bytes;
-    _Atomic int64_t retry_s; /* 0 = the last turn has succeeded */
-    bool lacks_backup;       /* the one that was due has failed */
+    _Atomic int64_t next_us;
+    ScheduleStatus status;            /* the metrics show it once it is saved */
+    int64_t retry_s;                  /* 0 = the last turn has succeeded */
+    bool lacks_backup;                /* the one that was due has failed */
+    bool lacks_folder, lacks_archive; /* it could not be opened, in or since the last turn with work */
     Series series;
     Checking checking;
-    uint64_t places;    /* a hash of the settings that say where those two are */
     int64_t expired_us; /* how far back the last removal has let a restore reach; 0 = there was none */
     Setup covered;      /* by the last backup; zero before the first turn has succeeded */
 } BackupScheduler;
@@ -100,11 +102,26 @@ static Status open_setting(Turn *t, SettingId id, bool create, Vfs **out_vfs)
     return st;
 }
 
+static void save_status(const BackupScheduler *s)
+{
+    backup_status_set_schedule(engine_store(s->engine), &s->status);
+}
+
+static void show_check(BackupScheduler *s, const BackupCheck *check)
+{
+    s->status.is_check_failing = check->state == BACKUP_CHECK_DAMAGED || check->state == BACKUP_CHECK_FAILED;
+    s->status.checked_us = check->checked_us;
+    s->status.restorable_from_us = check->from_us;
+    s->status.restorable_until_us = check->until_us;
+    save_status(s);
+    backup_record_set_check(s->engine->backups, check);
+}
+
 static void forget_checks(BackupScheduler *s)
 {
     series_memory_reset(&s->checking.memory);
     s->checking = (Checking){0};
-    backup_record_set_check(s->engine->backups, &(BackupCheck){.state = BACKUP_CHECK_OFF});
+    show_check(s, &(BackupCheck){.state = BACKUP_CHECK_OFF});
 }
 
 /* What is known of one folder does not hold for another, whose files may have the same names. */
@@ -115,19 +132,33 @@ static void follow_places(Turn *t)
                                backup_hash(setting(t, SETTING_archive_directory).s),
                                backup_hash(setting(t, SETTING_s3_endpoint).s)};
     const uint64_t places = backup_hash((Str){(const char *)hashes, sizeof hashes});
-    if (places != s->places) {
-        s->places = places;
+    if (places != s->status.places) {
+        s->status.places = places;
         s->series.n = 0;
         forget_checks(s);
     }
 }
 
-static Status list(Turn *t)
+/* ---- the backup directory and the archive ---- */
+
+/* A bucket is not mounted, and a relative path names another directory at each node of a cluster. */
+static bool may_be_mounted(const Turn *t)
+{
+    const Str directory = setting(t, SETTING_backup_directory).s;
+    return directory.len > 0 && !s3_is_address(directory) && (directory.p[0] == '/' || t->engine->replica == NULL);
+}
+
+static uint64_t directory_hash(const Turn *t)
+{
+    return backup_hash(setting(t, SETTING_backup_directory).s) | 1;
+}
+
+/* Takes what the last listing has found into the status. */
+static Status note_series(Turn *t)
 {
     BackupScheduler *s = t->scheduler;
     uint64_t n = 0, bytes = 0;
     int64_t oldest_us = 0, newest_us = 0;
-    TRY(series_list(&t->cx, t->folder, t->history, &s->series));
     for (size_t i = 0; i < s->series.n; i++) {
         if (s->series.v[i].state == SERIES_COMPLETE) {
             newest_us = s->series.v[i].info.label.stop_us;
@@ -135,11 +166,52 @@ static Status list(Turn *t)
             bytes += s->series.v[i].info.stored_bytes;
         }
     }
-    atomic_store(&s->n_stored, n);
-    atomic_store(&s->stored_bytes, bytes);
-    atomic_store(&s->oldest_us, oldest_us);
-    atomic_store(&s->newest_us, newest_us);
+    s->status.n_stored = n;
+    s->status.stored_bytes = bytes;
+    s->status.oldest_us = oldest_us;
+    s->status.newest_us = newest_us;
+    if (n > 0 && may_be_mounted(t)) {
+        TRY(series_mark(&t->cx, t->folder));
+        s->status.used_directory = directory_hash(t);
+    }
     return ST_OK;
+}
+
+static Status open_folder(Turn *t)
+{
+    const bool was_used = may_be_mounted(t) && t->scheduler->status.used_directory == directory_hash(t);
+    const Status st = t->folder == NULL ? open_setting(t, SETTING_backup_directory, !was_used, &t->folder) : ST_OK;
+    if (st == ST_FILE_NOT_FOUND && was_used) {
+        return series_refuse_absent(&t->cx, setting(t, SETTING_backup_directory).s);
+    }
+    TRY(st);
+    if (t->folder == NULL) {
+        return err_set(t->cx.err, ST_CONFIG_FILE_ERROR, "backup_schedule is set, but backup_directory is not");
+    }
+    TRY(series_list(&t->cx, t->folder, t->history, &t->scheduler->series));
+    if (was_used) {
+        TRY(series_require_mark(&t->cx, t->folder, &t->scheduler->series));
+    }
+    return note_series(t);
+}
+
+/* Opens and lists the backup directory. A failure closes it, because a mount may hide the one that was opened. */
+static Status open_series(Turn *t)
+{
+    const Status st = open_folder(t);
+    if (st != ST_OK) {
+        t->scheduler->lacks_folder = true;
+        vfs_free(t->folder);
+        t->folder = NULL;
+    }
+    return st;
+}
+
+static Status open_archive(Turn *t)
+{
+    const Status st = t->archive == NULL ? open_setting(t, SETTING_archive_directory, false, &t->archive) : ST_OK;
+    t->scheduler->lacks_archive |= st != ST_OK;
+    return st;
 }
 
 /* A backup from a clock that was set wrongly must not suspend the schedule. */
@@ -291,7 +363,7 @@ static Status claim_folder(Turn *t, Vfs *folder, const char *subject, bool renew
 
 static Status claim_archive(Turn *t)
 {
-    TRY(open_setting(t, SETTING_archive_directory, false, &t->archive));
+    TRY(open_archive(t));
     return claim_folder(t, t->archive, "archive", t->is_due);
 }
 
@@ -327,16 +399,7 @@ static Status tidy(Turn *t)
     TRY(claim_folder(t, t->folder, "backup", false));
     TRY(last != NULL ? series_remove_unfinished(&t->cx, t->folder, &t->scheduler->series, last->name) : ST_OK);
     TRY(expire(t));
-    return list(t);
-}
-
-static Status open_series(Turn *t)
-{
-    TRY(t->folder == NULL ? open_setting(t, SETTING_backup_directory, true, &t->folder) : ST_OK);
-    if (t->folder == NULL) {
-        return err_set(t->cx.err, ST_CONFIG_FILE_ERROR, "backup_schedule is set, but backup_directory is not");
-    }
-    return list(t);
+    return open_series(t);
 }
 
 static Status back_up_if_due(Turn *t)
@@ -347,7 +410,7 @@ static Status back_up_if_due(Turn *t)
     TRY(claim_folder(t, t->folder, "backup", t->is_due));
     TRY(t->is_due ? back_up(t) : ST_OK);
     t->scheduler->covered = t->setup;
-    return list(t);
+    return open_series(t);
 }
 
 static void keep_message(const Error *err, char *out_text, size_t bytes)
@@ -378,13 +441,19 @@ static void record_failure(Turn *t)
 static int64_t work(Turn *t)
 {
     BackupScheduler *s = t->scheduler;
+    s->lacks_folder = s->lacks_archive = false;
     const bool has_backup = back_up_if_due(t) == ST_OK, is_tidy = has_backup && tidy(t) == ST_OK;
     const SeriesEntry *last = has_backup ? last_backup(t) : NULL;
     const int64_t now_us = os_wall_us(), due_us = next_after(t, last != NULL ? last->info.label.stop_us : now_us);
-    const int64_t retry_s = longer_pause_s(atomic_load(&s->retry_s));
+    const int64_t retry_s = longer_pause_s(s->retry_s);
     s->lacks_backup = !has_backup;
-    atomic_store(&s->retry_s, is_tidy ? 0 : retry_s);
-    if (is_tidy || atomic_load(&s->interrupt) != 0) {
+    s->retry_s = is_tidy ? 0 : retry_s;
+    if (atomic_load(&s->interrupt) != 0) { /* a turn that a stop cuts short has not failed */
+        return due_us;
+    }
+    s->status.is_failing = !is_tidy;
+    save_status(s);
+    if (is_tidy) {
         return due_us;
     }
     log_error(t->engine->log, LOG_WARNING, t->cx.err,
@@ -417,13 +486,16 @@ static CheckPass begin_pass(BackupScheduler *s)
 static void show_last_result(BackupScheduler *s)
 {
     BackupCheck shown = backup_record_check(s->engine->backups);
-    const int64_t oldest_us = atomic_load(&s->oldest_us);
     shown.state = shown.state == BACKUP_CHECK_OFF ? BACKUP_CHECK_PENDING : shown.state;
-    shown.from_us = MAX(shown.from_us, oldest_us);
+    shown.from_us = MAX(shown.from_us, s->status.oldest_us);
     if (shown.from_us > shown.until_us) {
         shown.from_us = shown.until_us = 0;
     }
-    backup_record_set_check(s->engine->backups, &shown);
+    if (shown.state == BACKUP_CHECK_PENDING) { /* the metrics keep the result of an earlier leader */
+        backup_record_set_check(s->engine->backups, &shown);
+    } else {
+        show_check(s, &shown);
+    }
 }
 
 static Status flush_archives(Turn *t, Error *out_problem)
@@ -445,7 +517,7 @@ static Status run_check(Turn *t, SeriesCheck *out_check)
     Error unarchived;
     TRY(flush_archives(t, &unarchived));
     TRY(open_series(t));
-    TRY(t->archive == NULL ? open_setting(t, SETTING_archive_directory, false, &t->archive) : ST_OK);
+    TRY(open_archive(t));
     *out_check = (SeriesCheck){.folder = t->folder,
                                .archive = t->archive,
                                .series = &s->series,
@@ -473,7 +545,7 @@ static void show_result(const Turn *t, Status st, const SeriesCheck *found)
         keep_message(problem, shown.error, sizeof shown.error);
         log_error(t->engine->log, LOG_WARNING, problem, "checking the backups and the archive");
     }
-    backup_record_set_check(t->engine->backups, &shown);
+    show_check(t->scheduler, &shown);
 }
 
 static void check(Turn *t)
@@ -507,12 +579,21 @@ static bool is_check_due(const Turn *t)
 
 /* ---- the thread ---- */
 
-/* After a failure the pause is kept. A turn that lies beyond the next one was planned before the clock was set back. */
+/* Returns whether the backup directory or the archive has come back. Looking costs little, so it needs no pause. */
+static bool has_place_returned(Turn *t)
+{
+    const BackupScheduler *s = t->scheduler;
+    const bool has_returned = s->lacks_folder ? open_series(t) == ST_OK : s->lacks_archive && open_archive(t) == ST_OK;
+    err_clear(t->cx.err);
+    return has_returned;
+}
+
+/* After another failure the pause is kept. A turn that lies beyond the next one was planned before the clock was set back. */
 static bool has_work(Turn *t)
 {
     BackupScheduler *s = t->scheduler;
     const int64_t now_us = os_wall_us(), next_us = atomic_load(&s->next_us);
-    return now_us >= next_us || next_us > next_after(t, now_us + CLOCK_SKEW_S * SECOND_US) ||
+    return now_us >= next_us || next_us > next_after(t, now_us + CLOCK_SKEW_S * SECOND_US) || has_place_returned(t) ||
            (!s->lacks_backup && read_setup(t) == ST_OK && !is_covered(&t->setup, &s->covered));
 }
 
@@ -541,9 +622,10 @@ static void take_turn(BackupScheduler *s, bool has_new_settings)
     t.cx.intr = &s->interrupt;
     const Str schedule = setting(&t, SETTING_backup_schedule).s;
     if (schedule.len == 0 || !schedule_parse(schedule, &t.schedule)) {
-        atomic_store(&s->next_us, 0);
-        atomic_store(&s->retry_s, 0);
+        s->retry_s = 0;
+        s->status.is_failing = s->lacks_folder = s->lacks_archive = false;
         forget_checks(s);
+        atomic_store(&s->next_us, 0);
     } else {
         follow_schedule(&t, has_new_settings);
     }
@@ -555,6 +637,7 @@ static void take_turn(BackupScheduler *s, bool has_new_settings)
 static void scheduler_main(void *arg)
 {
     BackupScheduler *s = arg;
+    s->status = backup_status(engine_store(s->engine)).schedule;
     mutex_lock(&s->mutex);
     while (atomic_load(&s->interrupt) == 0) {
         const bool has_new_settings = s->has_new_settings;
@@ -564,7 +647,8 @@ static void scheduler_main(void *arg)
         mutex_lock(&s->mutex);
         const int64_t next_us = atomic_load(&s->next_us), left_us = next_us != 0 ? next_us - os_wall_us() : INT64_MAX;
         if (!s->has_new_settings && !s->checking.is_paused && left_us > 0 && atomic_load(&s->interrupt) == 0) {
-            (void)cond_wait_for(&s->wake, &s->mutex, MIN(left_us, LOOK_S * SECOND_US));
+            const int64_t look_s = s->lacks_folder || s->lacks_archive ? ABSENT_LOOK_S : LOOK_S;
+            (void)cond_wait_for(&s->wake, &s->mutex, MIN(left_us, look_s * SECOND_US));
         }
     }
     mutex_unlock(&s->mutex);
@@ -664,22 +748,10 @@ static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     if (s == NULL) {
         return ST_OK;
     }
-    metrics_write_gauge(out, "rustdb_backup_schedule_failing",
-                        "1 if the last scheduled backup, or the removal of old ones, has failed.",
-                        atomic_load(&s->retry_s) != 0);
-    metrics_write_gauge(out, "rustdb_backup_next_timestamp_seconds",
-                        "When the next scheduled backup is due; 0 without one.",
-                        (double)atomic_load(&s->next_us) / 1e6);
-    metrics_write_gauge(out, "rustdb_backups_stored", "Scheduled backups that are kept.",
-                        (double)atomic_load(&s->n_stored));
-    metrics_write_gauge(out, "rustdb_backup_stored_bytes", "Size of the scheduled backups that are kept.",
-                        (double)atomic_load(&s->stored_bytes));
-    metrics_write_gauge(out, "rustdb_backup_oldest_timestamp_seconds",
-                        "The moment of the oldest scheduled backup; 0 without one.",
-                        (double)atomic_load(&s->oldest_us) / 1e6);
-    metrics_write_gauge(out, "rustdb_backup_newest_timestamp_seconds",
-                        "The moment of the newest scheduled backup; 0 without one.",
-                        (double)atomic_load(&s->newest_us) / 1e6);
+    const bool has_schedule = server_setting(e->settings, SETTING_backup_schedule).s.len > 0;
+    const int64_t next_us = atomic_load(&s->next_us); /* first, because a turn saves its status before it sets this */
+    const ScheduleStatus status = has_schedule ? backup_status(engine_store(e)).schedule : (ScheduleStatus){0};
+    schedule_write_metrics(&status, next_us, out);
     return ST_OK;
 }
 

@@ -4,6 +4,7 @@ storage_sources = files(
   'archive/archive_state.c',
   'archive/archiver.c',
   'archive/backup_label.c',
+  'archive/backup_status.c',
   'archive/blocks.c',
   'archive/fetch.c',
   'archive/history.c',

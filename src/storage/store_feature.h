@@ -16,6 +16,7 @@ typedef enum StoreFeature {
     STORE_SHARED_KEYS,   /* a B+tree leaf stores a repeated key once */
     STORE_SHARED_VALUES, /* a row that moves keeps its long values */
     STORE_FREED_PAGES,   /* a table gives back pages that have no row */
+    STORE_BACKUP_STATUS, /* a cluster logs its BackupStatus (archive/backup_status.h) */
     STORE_FEATURE_COUNT
 } StoreFeature;
 

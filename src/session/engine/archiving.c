@@ -16,6 +16,7 @@
 #include "settings/value.h"
 #include "storage/archive/archiver.h"
 #include "storage/archive/backup_label.h"
+#include "storage/archive/backup_status.h"
 #include "storage/archive/hold.h"
 #include "storage/archive/restore.h"
 
@@ -190,6 +191,8 @@ void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     metrics_write_counter(out, "rustdb_archive_files_total", "Files written to the archive.", (double)n.archived);
     metrics_write_counter(out, "rustdb_archive_failures_total", "Attempts to archive that have failed.",
                           (double)n.failed);
+    metrics_write_gauge(out, "rustdb_archive_failing", "1 if the last attempt to archive has failed.",
+                        backup_status(engine_store(e)).archive.is_failing != 0);
     metrics_write_gauge(out, "rustdb_archive_lag_seconds", "Time since the archive was last complete; 0 without one.",
                         (double)MAX(own_us, others_us) / 1e6);
     metrics_write_gauge(out, "rustdb_archive_pending_bytes", "Size of the full log segments that wait for the archive.",

@@ -5,6 +5,7 @@
 #define RDB_STORAGE_ARCHIVE_ARCHIVE_INT_H
 
 #include "storage/archive/backup_label.h"
+#include "storage/archive/backup_status.h"
 #include "storage/archive/blocks.h"
 #include "storage/archive/hold.h"
 
@@ -76,7 +77,8 @@ void archive_hint_if_stuck(Store *s, Error *err);
 /* ---- logged_state.c: the same in a cluster, where `next` is a stream_place ---- */
 
 /*
- * Writes the archive state to the WAL, after replacing it by *changed unless that is NULL. Does not wait for the flush.
+ * Writes the archive state and the BackupStatus to the WAL, after replacing the state by *changed unless that is NULL.
+ * Does not wait for the flush.
  */
 STATUS archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed);
 /* Replays a record of archive_state_log, by adopting its state. Does nothing outside a cluster. It is a ReplayFn. */
@@ -88,6 +90,11 @@ STATUS archive_state_replay(void *store, Ctx *cx, const WalRecord *rec);
 bool archive_state_is_idle(Store *s, Lsn until);
 /* Retains for the archive all WAL that no checkpoint has released, and returns the stream_place where it begins. */
 WalPlace archive_state_hold_all(Store *s);
+
+/* ---- backup_status.c ---- */
+
+/* Loads the status from its file, if there is an intact one. In a cluster, replay then replaces it. */
+void backup_status_load(Store *s);
 
 /* ---- restore.c ---- */
 
@@ -115,6 +122,7 @@ struct Retention {
     _Atomic uint64_t archive_segment; /* the oldest that the archiver needs; 0 = none */
     _Atomic bool archive_fails;       /* the last attempt has */
     ArchiveState archive; /* the archiver's thread alone changes it; in a cluster replay too, under `mutex` */
+    BackupStatus status;  /* under `mutex` */
     struct Archiver *_Atomic archiver;
     Lineage lineage;
     bool is_backup, was_node; /* from restore_prepare to restore_finish */

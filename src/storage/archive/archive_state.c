@@ -60,6 +60,7 @@ Status archive_state_remove(Ctx *cx, Store *s)
         TRY(side_file_remove(cx, s->vfs, ARCHIVE_STATE_FILE));
         adopt(s, &(ArchiveState){0});
     }
+    backup_status_set_archive(s, (ArchiveStatus){0});
     wal_release_kept(s, UINT64_MAX);
     return ST_OK;
 }

@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "os/shell.h"
 #include "s3/location.h"
+#include "storage/archive/backup_status.h"
 #include "storage/archive/shipper.h"
 
 enum {
@@ -194,6 +195,13 @@ static Status attempt(Ctx *cx, Archiver *a)
     return st;
 }
 
+/* Any round of a leader may be its last. A single server that has not failed spares itself a write in each round. */
+static void save_status(Archiver *a, int64_t complete_us, bool is_failing)
+{
+    const bool saves_time = is_failing || a->store->wal->entries != NULL;
+    backup_status_set_archive(a->store, (ArchiveStatus){saves_time ? complete_us : 0, is_failing});
+}
+
 static void note_outcome(Ctx *cx, Archiver *a, Status st)
 {
     const int64_t now_us = os_monotonic_us();
@@ -208,8 +216,10 @@ static void note_outcome(Ctx *cx, Archiver *a, Status st)
     a->stats.losses = a->shipper.n_losses;
     a->stats.complete_us = st == ST_OK && a->has_directory ? os_wall_us() : a->stats.complete_us;
     a->stats.failing_since_us = st == ST_OK ? 0 : was_failing ? a->stats.failing_since_us : a->stats.last_failed_us;
+    const int64_t complete_us = a->stats.complete_us;
     mutex_unlock(&a->mutex);
     atomic_store(&a->store->retention->archive_fails, st != ST_OK);
+    save_status(a, complete_us, st != ST_OK);
     if (st != ST_OK && (!was_failing || now_us - a->complained_us >= COMPLAIN_EVERY_US)) {
         a->complained_us = now_us;
         log_error(a->store->log, LOG_WARNING, cx->err, "archiving the log; it is kept until that succeeds");
@@ -288,10 +298,15 @@ static Status take_settings(Ctx *cx, Archiver *a, Settings *io_settings)
         }
         err_clear(cx->err); /* the thread tries again */
     }
+    const int64_t saved_us = backup_status(a->store).archive.complete_us;
     mutex_lock(&a->mutex);
     a->has_directory = io_settings->directory.len > 0;
     a->has_command = io_settings->command.len > 0;
-    a->stats.complete_us = !a->has_directory ? 0 : a->stats.complete_us != 0 ? a->stats.complete_us : os_wall_us();
+    if (!a->has_directory) {
+        a->stats.complete_us = 0;
+    } else if (a->stats.complete_us == 0) {
+        a->stats.complete_us = saved_us != 0 ? saved_us : os_wall_us();
+    }
     settings_swap(&a->wanted, io_settings);
     a->has_new_settings = true;
     cond_signal(&a->wake);

@@ -55,7 +55,8 @@ typedef struct ArchiverStats {
     char last_archived[SIDE_FILE_NAME_BYTES], last_failed[SIDE_FILE_NAME_BYTES];
     int64_t last_archived_us, last_failed_us;
     int64_t failing_since_us; /* 0 = the last attempt has succeeded */
-    int64_t complete_us; /* of the last round that has succeeded, or since there is a directory; 0 = there is none */
+    /* Of the last round that has succeeded, also at an earlier leader, or since there is a directory; 0 = there is none. */
+    int64_t complete_us;
     uint64_t held_bytes; /* of full segments that wait for the archive */
 } ArchiverStats;
 /* Copies the archiver's statistics to *out_stats. They are all zero if `a` is NULL. */

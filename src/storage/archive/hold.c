@@ -15,6 +15,7 @@ Status retention_open(Ctx *cx, Store *s)
     atomic_init(&r->unarchived, LSN_MAX.v);
     r->lineage.entries.budget = s->budget;
     s->retention = r;
+    backup_status_load(s);
     return history_load(cx, s);
 }
 

@@ -8,6 +8,14 @@
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
 #include "storage/entries/entry_int.h"
+#include "storage/store_feature.h"
+
+/* The body of WAL_ARCHIVED. Before STORE_BACKUP_STATUS it ends with the state. */
+typedef struct LoggedState {
+    ArchiveState state;
+    BackupStatus status;
+} LoggedState;
+STATIC_ASSERT(sizeof(LoggedState) == 168, "on-disk format");
 
 static void adopt_locked(Store *s, ArchiveState state)
 {
@@ -21,15 +29,19 @@ static void adopt_locked(Store *s, ArchiveState state)
 Status archive_state_replay(void *store, Ctx *cx, const WalRecord *rec)
 {
     Store *s = store;
-    ArchiveState state = {0};
+    LoggedState logged = {0};
     (void)cx;
     if (s->wal->entries == NULL) { /* a backup of a cluster, or a node that has left it */
         return ST_OK;
     }
-    if (rec->body_len == sizeof state) {
-        memcpy(&state, rec->body, sizeof state);
+    if (rec->body_len == sizeof logged.state || rec->body_len == sizeof logged) {
+        memcpy(&logged, rec->body, rec->body_len);
     }
+    const ArchiveState state = logged.state;
     mutex_lock(&s->retention->mutex);
+    if (rec->body_len == sizeof logged) {
+        s->retention->status = logged.status;
+    }
     adopt_locked(s, state.history.v == store_history(s).v && place_is_stream(state.next) ? state : (ArchiveState){0});
     mutex_unlock(&s->retention->mutex);
     return ST_OK;
@@ -39,15 +51,16 @@ Status archive_state_replay(void *store, Ctx *cx, const WalRecord *rec)
 Status archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed)
 {
     struct Retention *r = s->retention;
+    const uint32_t bytes = store_allows(s, STORE_BACKUP_STATUS) ? sizeof(LoggedState) : sizeof(ArchiveState);
     StoreOp op;
     /* As a rollback: on a full disk it is this record that lets log go. */
-    TRY(op_begin(cx, s, &(OpNeed){.wal_bytes = wal_record_bytes(0, sizeof(ArchiveState)), .is_undo = true}, &op));
+    TRY(op_begin(cx, s, &(OpNeed){.wal_bytes = wal_record_bytes(0, bytes), .is_undo = true}, &op));
     mutex_lock(&r->mutex);
     if (changed != NULL) {
         adopt_locked(s, *changed);
     }
-    const WalSpace space = wal_reserve(&op, sizeof r->archive);
-    wal_fill(&op, &space, WAL_ARCHIVED, 0, TXN_NONE, &r->archive, sizeof r->archive);
+    const WalSpace space = wal_reserve(&op, bytes);
+    wal_fill(&op, &space, WAL_ARCHIVED, 0, TXN_NONE, &(LoggedState){r->archive, r->status}, bytes);
     r->own_from = space.start.v == r->own_to.v ? r->own_from : space.start;
     r->own_to = space.end;
     mutex_unlock(&r->mutex);
