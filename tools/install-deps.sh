@@ -47,7 +47,7 @@ chromium|chromium-browser nftables qemu-user shellcheck sqlsmith strace util-lin
 prometheus prometheus-postgres-exporter
 '
 application_packages='
-default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
+default-jdk-headless libhikaricp-java libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
 python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
 phpunit php-doctrine-dbal php-symfony-cache
 libodbc2 python3-dev python3-setuptools python3-psycopg python3-psycopg-pool

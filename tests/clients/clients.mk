@@ -22,6 +22,7 @@ clients-drivers:
 	tests/clients/versions.py $(BUILD)/rustdb
 	tests/clients/drivers_manual.py $(BUILD)/rustdb $(BUILD)/node
 	tests/clients/pools_manual.py $(BUILD)/rustdb $(BUILD)/node
+	tests/clients/cluster_pools/run.py $(BUILD)/rustdb $(BUILD)/node $(BUILD)/cluster-pools
 
 clients-applications:
 	@tools/install-deps.sh applications

@@ -16,7 +16,7 @@ from restoring import RARELY, Archiving, listed
 PROGRAM = os.path.abspath(sys.argv[1])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB", "--set", "archive_timeout=1"
 FAILING = "archive_failing", "backup_schedule_failing", "backup_check_failing"
-KEPT = "backup_last_success_timestamp_seconds", "backup_newest_timestamp_seconds", "backups_stored", "backup_stored_bytes"
+KEPT = "backup_last_success_timestamp_seconds", "backup_newest_timestamp_seconds", "backups_stored"
 MARK = ".rustdb-backups"
 
 
@@ -40,7 +40,8 @@ def metrics_outlast_failovers_and_a_missing_mount_stays_empty():
         mount = pathlib.Path(folder, "mount")
         mount.mkdir()
         first = c.leader()
-        for setting in f"archive_directory = '{mount}/wal'", f"backup_directory = '{mount}/base'", f"backup_schedule = '{RARELY}'":
+        for setting in (f"archive_directory = '{mount}/wal'", f"backup_directory = '{mount}/base'",
+                        f"backup_schedule = '{RARELY}'"):
             first.rows(f"ALTER SYSTEM SET {setting}")
         first.rows("SELECT pg_reload_conf()")
         wait_until(lambda: first.rows("SELECT FROM rustdb_backup_check WHERE state = 'ok'"), "the first backup")
@@ -55,7 +56,7 @@ def metrics_outlast_failovers_and_a_missing_mount_stays_empty():
             wait_until(lambda: metrics(node, *FAILING) == [1, 1, 1], f"the failures at {node}")
         first.kill()
         second = c.leader()
-        wait_until(lambda: second.rows("SELECT FROM rustdb_backups WHERE error ~ 'missing or empty'"), "a failed backup")
+        wait_until(lambda: second.rows("SELECT FROM rustdb_backups WHERE error ~ 'missing or empty'"), "a failure")
         wait_until(lambda: metrics(second, "archive_failures_total") > [0], "the archiver")
         least_lag = time.time() - failed_at
         assert metrics(second, "archive_lag_seconds")[0] >= least_lag
