@@ -267,6 +267,13 @@ void serve_tell_ready(Log *log)
     }
 }
 
+static const Protocol *const PROTOCOLS[] = {&HTTP2_PROTOCOL, &HTTP1_PROTOCOL, &PGWIRE_PROTOCOL, NULL};
+static const HttpOptions HTTP_OPTIONS = {
+    .tunneled = &PGWIRE_PROTOCOL, .grpc_route = &GRPC_ROUTE, .grpc_service = &GRPC_SERVICE};
+
+const ServerOptions SERVE_ALL_PROTOCOLS = {
+    .protocols = PROTOCOLS, .service = &HTTP_SERVICE, .service_options = &HTTP_OPTIONS};
+
 Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *more, Error *err, Server **out_server)
 {
     StrBuf addresses, dirs;
@@ -283,9 +290,6 @@ Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
     if (st != ST_OK) {
         (void)err_set(err, st, NULL);
     } else {
-        static const Protocol *const protocols[] = {&HTTP2_PROTOCOL, &HTTP1_PROTOCOL, &PGWIRE_PROTOCOL, NULL};
-        static const HttpOptions http = {
-            .tunneled = &PGWIRE_PROTOCOL, .grpc_route = &GRPC_ROUTE, .grpc_service = &GRPC_SERVICE};
         Listeners listeners;
         if (waiting != NULL) {
             waiting_take_listeners(waiting, &listeners);
@@ -295,9 +299,9 @@ Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *
                            .port = (uint16_t)engine_setting(e, "port"),
                            .socket_dir = dirs.p,
                            .listeners = waiting != NULL ? &listeners : NULL,
-                           .protocols = protocols,
+                           .protocols = PROTOCOLS,
                            .service = &HTTP_SERVICE,
-                           .service_options = &http,
+                           .service_options = &HTTP_OPTIONS,
                            .cluster = more->cluster,
                            .failed = more->failed,
                            .arg = more->arg};

@@ -11,6 +11,9 @@
 
 /* ---- serve.c ---- */
 
+/* It has only the protocols and their service. */
+extern const ServerOptions SERVE_ALL_PROTOCOLS;
+
 /*
  * Starts a server with all protocols, on the sockets of `waiting`; NULL: on those that the settings name. `more` brings
  * the options `cluster`, `failed` and `arg`.

@@ -270,12 +270,11 @@ static int tell_outcome(Serving *s)
 int serve_node(const NodeArguments *arguments, const EngineOptions *o, const RunAs *who, WaitingRoom *waiting,
                ProgramLog *log)
 {
-    static const Protocol *const group_protocols[] = {&PGWIRE_PROTOCOL, NULL};
     Serving s = {.log = log, .waiting = waiting};
     s.options = (NodeOptions){.engine = *o,
                               .address = arguments->address,
                               .join_token = arguments->token_file != NULL ? arguments->token : NULL,
-                              .group_protocols = group_protocols,
+                              .group_server = &SERVE_ALL_PROTOCOLS,
                               .hooks = {.arg = &s,
                                         .ready = on_ready,
                                         .reloaded = on_reloaded,

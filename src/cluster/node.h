@@ -114,10 +114,8 @@ typedef struct NodeOptions {
     const char *join_token; /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
     struct SimHost *host;   /* on a simulated network (peer/simnet.h); NULL = sockets */
     NodeHooks hooks;
-    /*
-     * What clients speak in the further groups that this node leads (ServerOptions.protocols); NULL = those take none.
-     */
-    const struct Protocol *const *group_protocols;
+    /* The protocols and the service for the servers of further groups; NULL = those take no clients. */
+    const struct ServerOptions *group_server;
     /*
      * Makes it the replica of a further group within another node (groups/groups.h). It then has no port, no manager
      * and no token. On an empty directory it founds the group, or else waits until the group's leader has added it.

@@ -266,7 +266,7 @@ static void reset(Connection *c, int fd, const NetAddr *peer)
     /* Relaxed: a late look does no harm. */
     atomic_store_explicit(&c->needs_client, false, memory_order_relaxed);
     atomic_store_explicit(&c->resting, true, memory_order_relaxed);
-    atomic_store_explicit(&c->links_to_leader, false, memory_order_relaxed);
+    atomic_store_explicit(&c->led_group, 0, memory_order_relaxed);
 }
 
 Connection *connection_new_task(Server *s, TaskKind kind)

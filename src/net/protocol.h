@@ -77,7 +77,7 @@ typedef struct Connection {
     uint32_t turns_seen;          /* these two are the clock's */
     int64_t turns_us;             /* when it saw them rise */
     _Atomic uint64_t linked_node; /* that its uplink leads to, or that relays it; 0 = none */
-    _Atomic bool links_to_leader;
+    _Atomic uint16_t led_group;   /* that the node of its uplink must go on leading; 0 = none */
     _Atomic bool resting;
     _Atomic bool wakes_watch; /* when its log waiter runs: a due reply waits for the log (due.c) */
 
@@ -159,6 +159,8 @@ struct Protocol {
      * dropped. NULL: the connection goes on, because its queue has no gates and its tasks answer by themselves.
      */
     void (*abandon)(Connection *c, bool had_output);
+    /* Before `abandon`, with the queue intact: true if the connection has been kept for the next server. May be NULL. */
+    bool (*outlast)(Connection *c);
     /*
      * The bytes that end a connection which the server cannot serve, for ST_OUT_OF_MEMORY or ST_TOO_MANY_CONNECTIONS. They are
      * static, and fit wherever the client waits for a message. NULL: there are none.

@@ -125,6 +125,11 @@ Turn relay_turn(Connection *c);
 /* Builds the error that the client gets if the relay ends now. Returns false if there is none, because the session has
  * ended already (Terminate, or a FATAL error), or the client has a part of a message and could not read another. */
 bool relay_last_words(const Connection *c, Error *out_problem);
+/* Keeps a relay to a further group for the node's next server, when this one is deposed. Returns true if it did; the
+ * connection is then closed. */
+bool relay_park(Connection *c);
+/* Continues a relay from the state that relay_park has left. Returns false if memory runs out. */
+bool relay_resume(Connection *c, Str state);
 /* Frees the relay state, if there is one. */
 void relay_free(Connection *c);
 

@@ -23,6 +23,9 @@ static void open_connection(Connection *c)
 
 static bool take_opening(Connection *c, Str opening, uint32_t parcel_bytes)
 {
+    if (c->uplink != NULL) {
+        return relay_resume(c, opening);
+    }
     if (parcel_bytes == 0) {
         return wire_preload(&pg(c)->in, opening);
     }
@@ -563,6 +566,7 @@ const Protocol PGWIRE_PROTOCOL = {
     .request_read = request_read,
     .fail = fail_connection,
     .abandon = abandon_connection,
+    .outlast = relay_park,
     .refusal = refusal,
     .when_relayed = &PGWIRE_PROTOCOL,
     .take_opening = take_opening,

@@ -6,6 +6,7 @@
  * with which it ends when the other node is lost. It never repeats a request. If the other node gives the session back, move.c
  * takes over. After a Terminate between requests it awaits RELAY_RELEASED, and keeps the uplink for another client.
  */
+#include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
@@ -146,6 +147,54 @@ static void await_cancel(Connection *c)
     if (uplink_read(c, &mark, 1) > 0 || c->terminated || (c->uplink->has_ended && !ask_next_node(c))) {
         connection_close(c);
     }
+}
+
+/* ---- from one server of the node to the next ---- */
+
+typedef struct ParkedRelay {
+    Relay relay;
+    ClusterRoute route;
+    bool outlasts_drain;
+} ParkedRelay;
+
+/* What the client is sent if no server comes. */
+static Str refusal_of(const RelayScan *scan)
+{
+#define UNKNOWN "SFATAL\0VFATAL\0C08007\0Mthe outcome of the request is unknown\0\0"
+    STATIC_ASSERT(4 + sizeof UNKNOWN - 1 == 0x41, "the length of the message");
+    if (scan->answers.seen > 0) {
+        return STR_LIT("");
+    }
+    return relay_scan_is_open(scan)
+               ? STR_LIT("E\0\0\0\x41" UNKNOWN)
+               : PGWIRE_PROTOCOL.refusal(scan->has_logged_in ? ST_ADMIN_SHUTDOWN : ST_CANNOT_CONNECT_NOW);
+}
+
+/* The session does not depend on home's leader, so it may even be in the middle of a request. */
+bool relay_park(Connection *c)
+{
+    const Relay *relay = pg(c)->relay;
+    if (relay == NULL || relay->scan.is_over || c->ending || c->broken || c->tunnel != NULL || c->uplink == NULL ||
+        c->uplink->target.group == 0) {
+        return false;
+    }
+    const ParkedRelay state = {*relay, pg(c)->route, pg(c)->outlasts_drain};
+    return connection_park_relay(c, (Str){(const char *)&state, sizeof state}, refusal_of(&relay->scan));
+}
+
+bool relay_resume(Connection *c, Str state)
+{
+    ParkedRelay parked;
+    ASSERT(state.len == sizeof parked);
+    memcpy(&parked, state.p, sizeof parked);
+    connection_set_deadline(c, DEADLINE_NONE, 0);
+    if (relay_new(c) == NULL) {
+        return false;
+    }
+    *pg(c)->relay = parked.relay;
+    pg(c)->route = parked.route;
+    pg(c)->outlasts_drain = parked.outlasts_drain;
+    return true;
 }
 
 /* ---- sessions ---- */

@@ -1,14 +1,18 @@
 /*
- * cluster/groups/group_servers.c: `cluster_route = any`. A leading engine of a further group has a server without sockets, its *group server*.
+ * cluster/groups/group_servers.c: each engine of a further group has a server without sockets, its *group server*.
  *
  * Home's server accepts every client. It hands the client's socket to the group server, or relays the client if that
- * server is on another node (`cluster_key`). The group server does the login, and fences its reads by its own router.
+ * server is on another node. The group server does the login, and fences its reads by its own router. A leader's server
+ * gets the clients of the group's placed databases, of `cluster_route = any` and of `cluster_key`. A follower's gets only
+ * the first.
  */
 #include <stdio.h>
 
 #include "cluster/groups/groups_int.h"
+#include "cluster/health/health.h"
 #include "cluster/route/route.h"
 #include "net/protocol.h"
+#include "session/replica/replica.h"
 
 /* ---- the hooks of a replica ---- */
 
@@ -17,32 +21,33 @@ static void on_engine_failed(void *node)
     cluster_node_engine_failed(node);
 }
 
-void group_server_open(void *arg, Engine *engine, uint64_t term)
+Status group_server_open(void *arg, Engine *engine, Error *unused)
 {
     ReplicaEntry *entry = arg;
     Groups *g = entry->groups;
     Listeners none = {.n = 0};
-    const ServerOptions options = {.engine = engine,
-                                   .listeners = &none,
-                                   .protocols = g->options->group_protocols,
-                                   .cluster = router_for_server(cluster_node_router(entry->node)),
-                                   .failed = on_engine_failed,
-                                   .arg = entry->node};
     Error err;
-    (void)term;
-    err_clear(&err);
-    if (options.protocols == NULL) {
-        return;
+    (void)unused;
+    if (g->options->group_server == NULL) {
+        return ST_OK;
     }
-    router_know_groups(cluster_node_router(entry->node), g);
+    ServerOptions options = *g->options->group_server;
+    options.engine = engine;
+    options.listeners = &none;
+    options.cluster = router_for_server(cluster_node_router(entry->node));
+    options.failed = on_engine_failed;
+    options.arg = entry->node;
+    err_clear(&err);
+    router_know_groups(cluster_node_router(entry->node), g, entry->group);
     mutex_lock(&g->servers_mutex); /* first, or another node could relay a client whom no count includes */
     if (server_start(&options, &err, &entry->server) == ST_OK) {
         entry->next_server = g->servers;
         g->servers = entry;
     } else {
-        log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients; home's leader serves them instead");
+        log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients, which this replica cannot serve");
     }
     mutex_unlock(&g->servers_mutex);
+    return ST_OK;
 }
 
 void group_server_reload(void *arg, Engine *engine)
@@ -179,7 +184,8 @@ GroupId groups_choose_server(Groups *g, Engine *home)
     Choice choice = {0};
     mutex_lock(&g->servers_mutex);
     for (const ReplicaEntry *entry = g->servers; entry != NULL; entry = entry->next_server) {
-        if (!server_is_deposed(entry->server) && !replica_entry_is_vacating(entry)) {
+        if (!server_is_deposed(entry->server) && !replica_entry_is_vacating(entry) &&
+            !engine_is_follower(server_engine(entry->server))) {
             group_list_add(&choice.open, entry->group);
         }
     }
@@ -213,6 +219,61 @@ uint64_t groups_leading_node(Groups *g, GroupId group)
     const uint64_t node = home != NULL ? home->id : 0;
     mutex_unlock(&g->mutex);
     return node;
+}
+
+static bool takes_readers_locked(Groups *g, GroupId group, const StatusMember *m, const Neighbour *n)
+{
+    const ReplicaStatus *r = node_status_replica(n->status, group);
+    return r != NULL && r->id == m->id && r->phase == NODE_FOLLOWING && (r->flags & NODE_IS_STOPPING) == 0 &&
+           health_of_replica(r->phase, r->flags, m->is_caught_up) == HEALTH_OK &&
+           neighbour_is_up_locked(g, n, os_monotonic_us());
+}
+
+uint32_t groups_reading_nodes(Groups *g, GroupId group, uint64_t out_nodes[RAFT_MEMBERS_MAX])
+{
+    const ReplicaStatus *list = NULL;
+    uint32_t count = 0;
+    mutex_lock(&g->mutex);
+    const Neighbour *leader = groups_leader_locked(g, group, &list);
+    for (uint32_t i = 0; leader != NULL && i < list->member_count; i++) {
+        const Neighbour *n = neighbour_find(g, list->members[i].node);
+        const ReplicaStatus *home = n != NULL && n != leader ? node_status_replica(n->status, GROUP_HOME) : NULL;
+        if (home != NULL && takes_readers_locked(g, group, &list->members[i], n)) {
+            out_nodes[count++] = home->id;
+        }
+    }
+    mutex_unlock(&g->mutex);
+    return count;
+}
+
+uint64_t groups_leader_node(Groups *g, GroupId group)
+{
+    const ReplicaStatus *replica = NULL;
+    mutex_lock(&g->mutex);
+    const Neighbour *leader = groups_leader_locked(g, group, &replica);
+    const ReplicaStatus *home = leader != NULL ? node_status_replica(leader->status, GROUP_HOME) : NULL;
+    const uint64_t node = home != NULL ? home->id : 0;
+    mutex_unlock(&g->mutex);
+    return node;
+}
+
+bool groups_has_server(Groups *g, GroupId group)
+{
+    bool has = false;
+    mutex_lock(&g->servers_mutex);
+    for (const ReplicaEntry *entry = g->servers; entry != NULL; entry = entry->next_server) {
+        has |= entry->group == group && !server_is_deposed(entry->server);
+    }
+    mutex_unlock(&g->servers_mutex);
+    return has;
+}
+
+bool groups_are_active(Groups *g)
+{
+    mutex_lock(&g->mutex);
+    const bool is_active = g->is_active;
+    mutex_unlock(&g->mutex);
+    return is_active;
 }
 
 void groups_each_server(Groups *g, void (*fn)(void *arg, GroupId group, Server *s), void *arg)

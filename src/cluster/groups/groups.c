@@ -77,7 +77,7 @@ ReplicaEntry *replica_entry_new(Groups *g, GroupId group)
                                    .address = g->options->address,
                                    .host = g->options->host,
                                    .hooks = {.arg = entry,
-                                             .promoted = group_server_open,
+                                             .ready = group_server_open,
                                              .reloaded = group_server_reload,
                                              .closing = group_server_close,
                                              .ended = on_ended},

@@ -60,6 +60,18 @@ GroupId groups_choose_server(Groups *g, Engine *home);
  */
 uint64_t groups_leading_node(Groups *g, GroupId group);
 
+/* Returns the id in home of the node that is up and leads the further group, even if it is vacating, or 0. */
+uint64_t groups_leader_node(Groups *g, GroupId group);
+
+/* Lists the ids in home of the nodes that have a healthy follower of the further group, and returns their number. */
+uint32_t groups_reading_nodes(Groups *g, GroupId group, uint64_t out_nodes[RAFT_MEMBERS_MAX]);
+
+/* Returns whether this node's replica of the further group has an open server. */
+bool groups_has_server(Groups *g, GroupId group);
+
+/* Returns whether the cluster has or had further groups. */
+bool groups_are_active(Groups *g);
+
 /* Returns whether groups_choose_server would find a group on `node`, as far as this node knows. */
 bool groups_node_takes_clients(Groups *g, Engine *home, uint64_t node);
 struct Server;

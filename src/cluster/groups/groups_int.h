@@ -222,13 +222,13 @@ void supervisor_stop(Groups *g);
 /* Wakes the supervisor thread. */
 void supervisor_wake(Groups *g);
 
-/* ---- group_servers.c: the NodeHooks `promoted`, `reloaded` and `closing` ---- */
+/* ---- group_servers.c: the NodeHooks `ready`, `reloaded` and `closing` ---- */
 
 /*
- * Starts a server without listeners for the promoted engine, so that the group can take clients. A failure is only
- * logged.
+ * Starts a server without listeners for the engine, so that the replica can take clients. A failure is only logged,
+ * because the group needs the replica even without a server.
  */
-void group_server_open(void *entry, Engine *engine, uint64_t term);
+Status group_server_open(void *entry, Engine *engine, Error *unused);
 
 /* Makes the replica's server, if it has one, reload its configuration. */
 void group_server_reload(void *entry, Engine *engine);

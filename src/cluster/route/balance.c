@@ -37,7 +37,23 @@ static uint64_t load_of(const NodeReport *report, uint32_t picks)
     return report->cpu_permille + (uint64_t)SESSION_PERMILLE * (report->sessions + picks) / processors;
 }
 
-static uint64_t least_loaded(Router *r, const GroupHealth *g)
+/* Nodes by their ids in the router's group. */
+typedef struct Candidates {
+    uint32_t count;
+    uint64_t nodes[RAFT_MEMBERS_MAX];
+} Candidates;
+
+static bool is_candidate(const Candidates *candidates, uint64_t node)
+{
+    for (uint32_t i = 0; i < candidates->count; i++) {
+        if (candidates->nodes[i] == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t least_loaded(Router *r, const GroupHealth *g, const Candidates *candidates)
 {
     const int64_t now_us = os_monotonic_us();
     Pick *best = NULL;
@@ -49,7 +65,7 @@ static uint64_t least_loaded(Router *r, const GroupHealth *g)
     }
     for (uint32_t i = 0; i < g->count; i++) {
         Pick *pick = pick_of_locked(r, i, g->at[i].id);
-        const bool is_fit = health_takes_readers(g, &g->at[i]);
+        const bool is_fit = is_candidate(candidates, g->at[i].id);
         const uint64_t load = is_fit ? load_of(&g->at[i].report, pick->count) : UINT64_MAX;
         if (load < best_load || (is_fit && load == best_load && pick->node == r->self)) {
             best = pick;
@@ -64,24 +80,60 @@ static uint64_t least_loaded(Router *r, const GroupHealth *g)
     return node;
 }
 
+static uint64_t own_or_lowest(const Router *r, const Candidates *candidates)
+{
+    uint64_t lowest = 0;
+    for (uint32_t i = 0; i < candidates->count; i++) {
+        if (lowest == 0 || candidates->nodes[i] < lowest) {
+            lowest = candidates->nodes[i];
+        }
+    }
+    return is_candidate(candidates, r->self) ? r->self : lowest;
+}
+
 uint64_t balance_follower(Router *r, bool is_sticky)
 {
     GroupHealth g;
-    uint64_t sticky = 0; /* this node, or else the one with the lowest id */
+    Candidates fit = {0};
     cluster_node_health(r->node, &g);
     for (const MemberHealth *m = g.at; m < g.at + g.count; m++) {
-        sticky = health_takes_readers(&g, m) && (sticky == 0 || m->id == r->self) ? m->id : sticky;
+        if (health_takes_readers(&g, m)) {
+            fit.nodes[fit.count++] = m->id;
+        }
     }
-    return is_sticky ? sticky : least_loaded(r, &g);
+    return is_sticky ? own_or_lowest(r, &fit) : least_loaded(r, &g, &fit);
+}
+
+/* The load is that of the whole node, as its replica of home reports it. */
+static uint64_t follower_in_group(Router *r, Groups *groups, GroupId group, bool is_sticky)
+{
+    GroupHealth home;
+    Candidates fit;
+    fit.count = groups_reading_nodes(groups, group, fit.nodes);
+    cluster_node_health(r->node, &home);
+    return is_sticky ? own_or_lowest(r, &fit) : least_loaded(r, &home, &fit);
+}
+
+/*
+ * A node without a replica takes a local client to a follower. If it went to the leader, libpq would take this node for
+ * the primary, and keep the relay.
+ */
+static uint64_t node_in_group(Router *r, Groups *groups, GroupId group, ClusterRoute route, bool is_sticky)
+{
+    if (cluster_route_is_local(route) && groups_has_server(groups, group)) {
+        return r->self;
+    }
+    const uint64_t follower = !cluster_route_needs_leader(route) ? follower_in_group(r, groups, group, is_sticky) : 0;
+    return follower != 0 ? follower : groups_leading_node(groups, group);
 }
 
 bool balance_choose(void *router, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target)
 {
     Router *r = router;
     Groups *groups = cluster_node_groups(r->node);
-    const uint64_t leading = group != 0 && groups != NULL ? groups_leading_node(groups, group) : 0;
-    if (leading != 0) {
-        *out_target = (ClusterTarget){leading == r->self ? 0 : leading, group};
+    const uint64_t in_group = group != 0 && groups != NULL ? node_in_group(r, groups, group, route, is_sticky) : 0;
+    if (in_group != 0) {
+        *out_target = (ClusterTarget){in_group == r->self ? 0 : in_group, group};
         return true;
     }
     const GroupId own = route == CLUSTER_ROUTE_ANY && groups != NULL ? groups_choose_server(groups, r->engine) : 0;

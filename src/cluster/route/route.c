@@ -143,9 +143,21 @@ static bool leads_open_group(void *router, uint64_t node)
     return groups != NULL && groups_node_takes_clients(groups, r->engine, node);
 }
 
-void router_know_groups(Router *r, Groups *groups)
+static bool has_groups(void *router)
+{
+    Groups *groups = cluster_node_groups(((Router *)router)->node);
+    return groups != NULL && groups_are_active(groups);
+}
+
+static uint64_t leader_of_group(void *router, uint32_t group)
+{
+    return groups_leader_node(cluster_node_groups(((Router *)router)->node), group);
+}
+
+void router_know_groups(Router *r, Groups *groups, uint32_t group)
 {
     r->groups = groups;
+    r->for_server.group = group;
 }
 
 static bool hand_back(void *router, const HandedClient *client)
@@ -165,7 +177,7 @@ void router_wake_sessions(Router *r, bool ends_pinned)
 uint32_t router_client_count(Router *r)
 {
     mutex_lock(&r->server_mutex);
-    const uint32_t count = r->server != NULL ? server_connection_count(r->server) : 0;
+    const uint32_t count = r->server != NULL ? server_count_present(r->server) : 0;
     mutex_unlock(&r->server_mutex);
     return count;
 }
@@ -277,6 +289,8 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .is_stranded = is_stranded,
                                     .takes_clients = takes_clients,
                                     .leads_open_group = leads_open_group,
+                                    .has_groups = has_groups,
+                                    .leader_of_group = leader_of_group,
                                     .hand_back = hand_back,
                                     .node_of_pid = balance_node_of_pid,
                                     .each_group_server = each_group_server,

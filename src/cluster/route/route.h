@@ -48,8 +48,8 @@ void router_free(Router *r);
 const struct ServerCluster *router_for_server(Router *r);
 
 /*
- * Returns the number of connections of the router's server, or 0 without one. It includes every client that another
- * node has been told to relay.
+ * Returns the number of connections of the router's server that have a client, or 0 without a server. It includes every
+ * client that another node has been told to relay.
  */
 uint32_t router_client_count(Router *r);
 
@@ -66,10 +66,10 @@ void router_stop_accepting(Router *r, bool is_final);
 void router_wake_sessions(Router *r, bool ends_pinned);
 
 /*
- * Gives the router of a further group the node's Groups, through which it reaches home's server. Call it before its own
- * server starts.
+ * Gives the router of the further group `group` the node's Groups, through which it reaches home's server. Call it before
+ * its own server starts.
  */
-void router_know_groups(Router *r, struct Groups *groups);
+void router_know_groups(Router *r, struct Groups *groups, uint32_t group);
 
 /*
  * Makes a read linearizable: waits until this engine is known to hold every commit that was acknowledged before the

@@ -28,6 +28,12 @@ static inline bool cluster_route_is_local(ClusterRoute route)
     return route == CLUSTER_ROUTE_LOCAL || route == CLUSTER_ROUTE_DIRECT;
 }
 
+/* Returns whether only a group's leader can serve the route. */
+static inline bool cluster_route_needs_leader(ClusterRoute route)
+{
+    return route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY;
+}
+
 /* A server of the cluster. All zero: the one that asks. */
 typedef struct ClusterTarget {
     uint64_t node;  /* 0 = this one */
@@ -66,6 +72,7 @@ typedef struct HandedClient {
     ClusterSocket socket; /* `tls` is NULL in clear */
     Str hello;            /* as for server_adopt */
     Str opening;          /* all that has been read of it, after the handshake of TLS */
+    const struct Uplink *uplink; /* of a parked relay, whose state the opening is; otherwise NULL */
 } HandedClient;
 
 /* Any thread may call these. Only `dial` waits. */
@@ -73,6 +80,7 @@ typedef struct ServerCluster {
     void *arg;
     Budget *budget; /* for TLS, which a handed client keeps after the server that accepted it has ended */
     Departure *departure;
+    uint32_t group; /* the further group whose server this is; 0 = home */
     /* From now on the router calls this server. With NULL it calls none, and no call is running on return. */
     void (*attach)(void *arg, Server *s);
     /*
@@ -81,8 +89,8 @@ typedef struct ServerCluster {
      */
     bool (*confirm)(void *arg, int64_t staleness_us, ClusterRead *read);
     /*
-     * The server that should serve a client: the leader of the further group `group`, or if that is 0 or has none, the
-     * one for `route`. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
+     * The server that should serve a client: the one for `route` in the further group `group`, or if that is 0 or has
+     * none, in home. With `is_sticky` the choice does not follow the load. False: there is none at the moment.
      */
     bool (*choose)(void *arg, ClusterRoute route, uint32_t group, bool is_sticky, ClusterTarget *out_target);
     /* True: this node has long been without a leader, so clients are refused without the usual wait. */
@@ -91,11 +99,15 @@ typedef struct ServerCluster {
     bool (*takes_clients)(void *arg);
     /* Does that node lead a further group which would serve a client with CLUSTER_ROUTE_ANY? Only home's server asks. */
     bool (*leads_open_group)(void *arg, uint64_t node);
+    /* Does the cluster have further groups, or did it? Only home's server asks this, and the next. */
+    bool (*has_groups)(void *arg);
+    /* The node that leads the further group; 0 = none is known. */
+    uint64_t (*leader_of_group)(void *arg, uint32_t group);
     /* server_take_back by home's server on this node. Only the server of a further group asks. */
     bool (*hand_back)(void *arg, const HandedClient *client);
     /* The other member that gives out this pid; 0 = none. */
     uint64_t (*node_of_pid)(void *arg, int32_t pid);
-    /* Calls `fn`, which must not wait, for the server of each further group that this node leads. */
+    /* Calls `fn`, which must not wait, for the server of each replica of a further group on this node. */
     void (*each_group_server)(void *arg, void (*fn)(void *arg, uint32_t group, Server *s), void *fn_arg);
     /* Connects to a server, whose server_adopt gets `hello`. It fails if that server cannot serve `route` now. */
     Status (*dial)(void *arg, Ctx *cx, ClusterTarget target, ClusterRoute route, Str hello, int64_t timeout_us,
@@ -114,6 +126,8 @@ bool server_ends_pinned(const Server *s);
 /* Returns NULL if a load balancer should send this server the clients of the route, and otherwise the reason, a static
  * string. CLUSTER_ROUTE_LOCAL stands for any client. A single server counts as a leader. */
 const char *server_why_unready(const Server *s, ClusterRoute route);
+/* The same for this node's server of the further group `group`, or for `s` if that is 0. */
+const char *server_why_group_unready(const Server *s, uint32_t group, ClusterRoute route);
 /* Duplicates the descriptors of the listening sockets, skipping any that fails. Closing the duplicates leaves the
  * sockets open. */
 void server_share_listeners(const Server *s, Listeners *out_listeners);

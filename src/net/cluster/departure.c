@@ -40,6 +40,18 @@ uint32_t server_count_clients(Server *s, unsigned trait)
     return census.count;
 }
 
+static void count_if_present(void *count, Connection *c)
+{
+    *(uint32_t *)count += (atomic_load(&c->traits) & CLIENT_IS_ABSENT) == 0;
+}
+
+uint32_t server_count_present(Server *s)
+{
+    uint32_t count = 0;
+    connections_each(s, count_if_present, &count);
+    return count;
+}
+
 static void shut_listener(Server *s, const NetListener *listener)
 {
     HeldClient client;

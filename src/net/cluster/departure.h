@@ -33,6 +33,9 @@ enum {
 /* Counts the connections that have this trait, including those of the node's other groups. It scans all connections. */
 uint32_t server_count_clients(Server *s, unsigned trait);
 
+/* Counts this server's own connections and tasks, except those with CLIENT_IS_ABSENT. It scans all connections. */
+uint32_t server_count_present(Server *s);
+
 /* Stops accepting connections. With `is_final` the system refuses new ones; otherwise they wait in the listen backlog,
  * for the next server or for a second. A client tries no other host if its connection breaks before the login is
  * answered, so a server calls this before it ends, and the caller then waits for CLIENT_LOGS_IN. */

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include "base/observe/metrics_text.h"
+#include "catalog/shard/groups.h"
 #include "net/server_int.h"
 
 enum { STUCK_US = 1000 * 1000 };
@@ -51,6 +52,35 @@ const char *server_why_unready(const Server *s, ClusterRoute route)
     return route == CLUSTER_ROUTE_LOCAL || view.is_fit_replica ? NULL
            : view.is_leader                                    ? "this node is not a replica"
                             : "this node is too far behind the leader, or its disk is slow or full";
+}
+
+typedef struct Readiness {
+    uint32_t group;
+    ClusterRoute route;
+    const char *why_not;
+} Readiness;
+
+static void ask_group(void *readiness, uint32_t group, Server *s)
+{
+    Readiness *r = readiness;
+    if (group == r->group && !server_is_draining(s)) {
+        r->why_not = server_why_unready(s, r->route);
+    }
+}
+
+const char *server_why_group_unready(const Server *s, uint32_t group, ClusterRoute route)
+{
+    if (group == 0) {
+        return server_why_unready(s, route);
+    }
+    const ServerCluster *ops = s->cluster.ops;
+    if (route == CLUSTER_ROUTE_LOCAL) { /* Any node can relay. */
+        return ops->leader_of_group(ops->arg, group) != 0 ? server_why_unready(s, route)
+                                                          : "the database's group has no leader that this node can reach";
+    }
+    Readiness r = {group, route, "this node has no open replica of the database's group"};
+    ops->each_group_server(ops->arg, ask_group, &r);
+    return r.why_not;
 }
 
 static void drain_group(void *arg, uint32_t group, Server *s)
@@ -110,9 +140,12 @@ static bool is_alive(const ClusterView *view, uint64_t node)
     return false;
 }
 
-static bool is_stale(const ClusterView *view, uint64_t node, bool must_lead)
+static bool is_stale(const ServerCluster *ops, const ClusterView *view, uint64_t node, GroupId led_group)
 {
-    return !is_alive(view, node) || (must_lead && view->leader != 0 && view->leader != node);
+    const uint64_t leader = led_group == 0            ? 0
+                            : led_group == GROUP_HOME ? view->leader
+                                                      : ops->leader_of_group(ops->arg, led_group);
+    return !is_alive(view, node) || (leader != 0 && leader != node);
 }
 
 /* A paused node, or one behind a partition, closes no socket. */
@@ -122,12 +155,12 @@ static void check_link(void *arg, Connection *c)
     const ServerCluster *ops = c->server->cluster.ops;
     const ConnectionKey key = connection_key(c); /* first: it is stale if the slot changes hands */
     const uint64_t node = atomic_load(&c->linked_node);
-    const bool must_lead = atomic_load(&c->links_to_leader);
-    if (node == 0 || !is_stale(view, node, must_lead)) {
+    const GroupId led_group = atomic_load(&c->led_group);
+    if (node == 0 || !is_stale(ops, view, node, led_group)) {
         return;
     }
     ops->view(ops->arg, view); /* the link may be younger than the view */
-    if (is_stale(view, node, must_lead)) {
+    if (is_stale(ops, view, node, led_group)) {
         connection_wake(c->server, key, SIGNAL_UNLINK);
     }
 }
@@ -201,14 +234,6 @@ bool server_ends_pinned(const Server *s)
     return atomic_load(&s->cluster.ends_pinned);
 }
 
-static void wake_if_unused(void *arg, Connection *c)
-{
-    (void)arg;
-    if ((atomic_load(&c->traits) & CLIENT_IS_ABSENT) != 0) {
-        connection_poke(c, SIGNAL_WAKE);
-    }
-}
-
 void server_wake_sessions(Server *s, bool ends_pinned)
 {
     size_t cursor = 0;
@@ -221,7 +246,6 @@ void server_wake_sessions(Server *s, bool ends_pinned)
         }
     }
     mutex_unlock(&s->table);
-    connections_each(s, wake_if_unused, NULL);
 }
 
 /* ---- deposed ---- */
@@ -265,6 +289,9 @@ void server_share_listeners(const Server *s, Listeners *out_listeners)
 
 void connection_abandon(Connection *c)
 {
+    if (c->protocol->outlast != NULL && c->protocol->outlast(c)) {
+        return;
+    }
     const bool was_cut = c->is_mid_message || (c->tls != NULL && !tls_is_open(c->tls));
     const bool had_output = outq_queued_bytes(&c->out) > 0;
     if (was_cut || (c->ending && !had_output)) {

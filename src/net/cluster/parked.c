@@ -3,8 +3,10 @@
  */
 #include "net/cluster/parked.h"
 
-#include "net/cluster/relayed.h"
+#include "net/cluster/uplink.h"
 #include "net/server_int.h"
+
+enum { SEND_QUEUED_US = 200 * 1000, SEND_AGAIN_US = 2 * 1000 };
 
 typedef struct ParkedClient {
     struct ParkedClient *next;
@@ -12,6 +14,8 @@ typedef struct ParkedClient {
     Str refusal;
     StrBuf bytes; /* the hello, and the opening; on the node's budget, like this struct */
     size_t hello_bytes;
+    bool is_relay;
+    Uplink uplink; /* of a relay */
 } ParkedClient;
 
 static void parked_free(ParkedClient *p)
@@ -21,35 +25,78 @@ static void parked_free(ParkedClient *p)
     mem_free(budget, p, sizeof *p);
 }
 
-bool connection_park(Connection *c, Str opening, uint32_t parcel_bytes)
+/* NULL: there is no memory. */
+static ParkedClient *parked_new(Connection *c, Str opening, uint32_t parcel_bytes, Str refusal)
 {
-    Server *s = c->server;
+    Budget *budget = c->server->cluster.ops->budget;
     ASSERT(c->relayed == NULL && c->tunnel == NULL && outq_queued_bytes(&c->out) == 0);
-    ParkedClient *p = mem_alloc(s->cluster.ops->budget, sizeof *p);
+    ParkedClient *p = mem_alloc(budget, sizeof *p);
     if (p == NULL) {
-        return false;
+        return NULL;
     }
     RelayedClient facts;
     connection_relayed_client(c, &facts);
     facts.parcel_bytes = parcel_bytes;
-    const Status why = parcel_bytes > 0 ? ST_ADMIN_SHUTDOWN : ST_CANNOT_CONNECT_NOW;
-    *p = (ParkedClient){.socket = {c->fd, c->tls}, .refusal = c->protocol->refusal(why)};
-    strbuf_init(&p->bytes, s->cluster.ops->budget);
+    *p = (ParkedClient){.socket = {c->fd, c->tls}, .refusal = refusal};
+    strbuf_init(&p->bytes, budget);
     relayed_client_encode(&facts, &p->bytes);
     strbuf_puts(&p->bytes, c->protocol->alpn);
     p->hello_bytes = p->bytes.len;
     strbuf_append(&p->bytes, opening.p, opening.len);
     if (p->bytes.failed) {
         parked_free(p);
-        return false;
+        return NULL;
     }
+    return p;
+}
+
+static void park(Connection *c, ParkedClient *p)
+{
+    Server *s = c->server;
     net_poller_remove(&s->poller, c->fd);
     mutex_lock(&s->cluster.mutex);
     p->next = s->listen.parked;
     s->listen.parked = p;
     mutex_unlock(&s->cluster.mutex);
     connection_give_up(c);
-    return true;
+}
+
+bool connection_park(Connection *c, Str opening, uint32_t parcel_bytes)
+{
+    const Status why = parcel_bytes > 0 ? ST_ADMIN_SHUTDOWN : ST_CANNOT_CONNECT_NOW;
+    ParkedClient *p = parked_new(c, opening, parcel_bytes, c->protocol->refusal(why));
+    if (p != NULL) {
+        park(c, p);
+    }
+    return p != NULL;
+}
+
+/* Returns whether both queues are empty. They cannot be parked, because TLS must be offered the same pieces again. */
+static bool send_queued(Connection *c)
+{
+    const int64_t until_us = os_monotonic_us() + SEND_QUEUED_US;
+    for (;;) {
+        c->unwritable = c->uplink->unwritable = false;
+        connection_write_ready(c, LSN_NONE);
+        const bool is_sent = uplink_flush(c) && outq_queued_bytes(&c->out) == 0;
+        if (is_sent || c->broken || os_monotonic_us() >= until_us) {
+            return is_sent && !c->broken && !c->uplink->is_ending;
+        }
+        worker_wait_begin(c);
+        os_sleep_us(SEND_AGAIN_US);
+        worker_wait_end(c);
+    }
+}
+
+bool connection_park_relay(Connection *c, Str state, Str refusal)
+{
+    ParkedClient *p = send_queued(c) ? parked_new(c, state, 0, refusal) : NULL;
+    if (p != NULL) {
+        p->is_relay = true;
+        uplink_suspend(c, &p->uplink);
+        park(c, p);
+    }
+    return p != NULL;
 }
 
 /* Closing a socket with unread bytes resets it, which may overtake the refusal. */
@@ -63,6 +110,10 @@ static void refuse(const ParkedClient *p)
                                   : net_write(p->socket.fd, p->refusal.p, p->refusal.len, NULL, &n));
     tls_free(p->socket.tls);
     net_close(p->socket.fd);
+    if (p->is_relay) {
+        tls_free(p->uplink.socket.tls);
+        net_close(p->uplink.socket.fd);
+    }
 }
 
 void parked_release(ParkedClient **io_list, Server *s)
@@ -70,8 +121,9 @@ void parked_release(ParkedClient **io_list, Server *s)
     while (*io_list != NULL) {
         ParkedClient *p = *io_list;
         const Str opening = {p->bytes.p + p->hello_bytes, p->bytes.len - p->hello_bytes};
+        const HandedClient client = {p->socket, {p->bytes.p, p->hello_bytes}, opening, p->is_relay ? &p->uplink : NULL};
         *io_list = p->next;
-        if (s == NULL || !server_take_back(s, &(HandedClient){p->socket, {p->bytes.p, p->hello_bytes}, opening})) {
+        if (s == NULL || !server_take_back(s, &client)) {
             refuse(p);
         }
         parked_free(p);

@@ -6,7 +6,9 @@
  */
 #include "net/cluster/relayed.h"
 
+#include "net/cluster/uplink.h"
 #include "net/server_int.h"
+#include "session/replica/replica.h"
 
 /* The bytes of the first field. */
 enum {
@@ -231,11 +233,19 @@ void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket)
     begin_serving(c, protocol, STR_LIT(""), c->relayed->parcel_bytes);
 }
 
+/* The router may have chosen this server by the status of the replica's previous engine. */
+static bool serves_route(Server *s, Str hello)
+{
+    RelayedClient client;
+    return !server_evicts(s) && relayed_client_decode(&hello, &client) &&
+           !(cluster_route_needs_leader(client.route) && engine_is_follower(s->engine));
+}
+
 bool server_take_over(Server *s, const HandedClient *client)
 {
     const Protocol *protocol = NULL;
     const char *why = NULL;
-    Connection *c = !server_evicts(s) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
+    Connection *c = serves_route(s, client->hello) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
     if (c != NULL) {
         c->relayed->is_handed = true;
         begin_serving(c, protocol, client->opening, c->relayed->parcel_bytes);
@@ -250,6 +260,7 @@ bool server_take_back(Server *s, const HandedClient *client)
     Connection *c = protocol != NULL ? connection_new_client(s, client->socket.fd, &facts.client.peer) : NULL;
     if (c != NULL) {
         c->tls = client->socket.tls;
+        c->broken |= client->uplink != NULL && !uplink_resume(c, client->uplink);
         begin_serving(c, protocol, client->opening, facts.parcel_bytes);
     }
     return c != NULL;

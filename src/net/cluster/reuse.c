@@ -65,7 +65,7 @@ static Turn turn(Connection *c, uint32_t signals)
     (void)signals;
     c->broken |= u->mark != 0 && !send_byte(c, u->mark);
     u->mark = 0;
-    c->broken |= server_evicts(c->server);
+    c->broken |= server_evicts(c->server); /* The other node then dials, and is refused. */
     while (!c->broken && c->fd >= 0 && c->unread && u->n_read < sizeof u->greeting) {
         u->n_read += connection_read(c, u->greeting + u->n_read, sizeof u->greeting - u->n_read);
     }

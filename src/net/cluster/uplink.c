@@ -4,8 +4,10 @@
 #include "net/cluster/uplink.h"
 
 #include "base/try.h"
+#include "catalog/shard/groups.h"
 #include "net/cluster/reuse.h"
 #include "net/server_int.h"
+#include "os/net/socket_pair.h"
 
 enum {
     VECTORS_MAX = 16,
@@ -27,6 +29,26 @@ static void destroy(Server *s, Uplink *u)
     mem_free(&s->budget, u, sizeof *u);
 }
 
+/* An uplink within the node has no TLS. */
+static Status receive(Uplink *u, char *p, size_t room, size_t *out_bytes)
+{
+    return u->socket.tls != NULL ? tls_read(u->socket.tls, p, room, NULL, out_bytes)
+                                 : net_read(u->socket.fd, p, room, NULL, out_bytes);
+}
+
+static Status transmit(Uplink *u, const struct iovec *iov, unsigned n, size_t *out_bytes)
+{
+    return u->socket.tls != NULL ? tls_writev(u->socket.tls, iov, n, NULL, out_bytes)
+                                 : net_writev(u->socket.fd, iov, n, NULL, out_bytes);
+}
+
+static void note_arrival(Uplink *u, bool has_hung_up)
+{
+    if (u->socket.tls != NULL) {
+        tls_arrived(u->socket.tls, has_hung_up);
+    }
+}
+
 static Status watch(Connection *c, Uplink *u, bool is_first, Error *err)
 {
     return net_poller_watch(&c->server->poller, u->socket.fd, connection_key(c) | UPLINK_KEY, is_first, u->watch_write,
@@ -43,8 +65,8 @@ static Status attach(Connection *c, Uplink *u, Error *err)
         return st;
     }
     c->uplink = u;
-    atomic_store(&c->links_to_leader,
-                 u->target.group == 0 && (u->route == CLUSTER_ROUTE_LEADER || u->route == CLUSTER_ROUTE_ANY));
+    const GroupId group = u->target.group != 0 ? u->target.group : GROUP_HOME;
+    atomic_store(&c->led_group, cluster_route_needs_leader(u->route) && group <= UINT16_MAX ? (uint16_t)group : 0);
     atomic_store(&c->linked_node, u->target.node);
     return ST_OK;
 }
@@ -63,6 +85,29 @@ void uplink_close(Connection *c)
     if (c->uplink != NULL) {
         destroy(c->server, detach(c));
     }
+}
+
+void uplink_suspend(Connection *c, Uplink *out_uplink)
+{
+    Uplink *u = detach(c);
+    ASSERT(outq_queued_bytes(&u->out) == 0);
+    outq_done(&u->out);
+    *out_uplink = *u;
+    mem_free(&c->server->budget, u, sizeof *u);
+}
+
+bool uplink_resume(Connection *c, const Uplink *suspended)
+{
+    Uplink *u = mem_alloc(&c->server->budget, sizeof *u);
+    if (u == NULL) {
+        tls_free(suspended->socket.tls);
+        net_close(suspended->socket.fd);
+        return false;
+    }
+    *u = *suspended;
+    outq_init(&u->out, &c->server->budget);
+    note_arrival(u, false);
+    return attach(c, u, NULL) == ST_OK;
 }
 
 /* ---- idle ones, newest first ---- */
@@ -113,8 +158,8 @@ static bool is_still_open(Uplink *u)
 {
     char byte;
     size_t n = 0;
-    tls_arrived(u->socket.tls, false);
-    return tls_read(u->socket.tls, &byte, 1, NULL, &n) == ST_WOULD_BLOCK;
+    note_arrival(u, false);
+    return receive(u, &byte, 1, &n) == ST_WOULD_BLOCK;
 }
 
 void uplinks_expire(Server *s, int64_t now_us)
@@ -230,6 +275,41 @@ static Status dial_in_turn(Connection *c, Uplink *u, const UplinkOrder *order, E
     return st;
 }
 
+typedef struct Handover {
+    uint32_t group;
+    HandedClient client;
+    bool is_done;
+} Handover;
+
+static void offer(void *handover, uint32_t group, Server *s)
+{
+    Handover *h = handover;
+    h->is_done |= group == h->group && server_take_over(s, &h->client);
+}
+
+/* Each request describes its client, so the hello describes the pair of sockets. */
+static Status connect_within_node(Server *s, Uplink *u, const UplinkOrder *order, Error *err)
+{
+    const RelayedClient pair = {.client.peer.family = NET_UNIX, .route = u->route, .protocol = order->client->protocol};
+    int fds[2];
+    StrBuf hello;
+    TRY(net_socket_pair(err, fds));
+    strbuf_init(&hello, &s->budget);
+    put_hello(order->protocol, &pair, &hello);
+    Handover h = {.group = u->target.group, .client = {.socket.fd = fds[1], .hello = strbuf_str(&hello)}};
+    if (!hello.failed) {
+        s->cluster.ops->each_group_server(s->cluster.ops->arg, offer, &h);
+    }
+    strbuf_done(&hello);
+    if (!h.is_done) {
+        net_close(fds[0]);
+        net_close(fds[1]);
+        return err_set(err, ST_CANNOT_CONNECT_NOW, "group %u takes no clients now", h.group);
+    }
+    u->socket.fd = fds[0];
+    return ST_OK;
+}
+
 /* ST_END: no idle uplink to the target is left. */
 static Status reuse_idle(Connection *c, ClusterTarget target, const UplinkOrder *order, Error *err)
 {
@@ -255,7 +335,8 @@ static Status open_new(Connection *c, ClusterTarget target, const UplinkOrder *o
     }
     *u = (Uplink){.socket.fd = -1, .target = target, .route = order->client->route, .reuse = order->reuse};
     os_random_bytes(u->reuse_key, sizeof u->reuse_key);
-    const Status st = dial_in_turn(c, u, order, err);
+    const Status st = target.node == 0 && u->reuse == REUSE_AT_ONCE ? connect_within_node(s, u, order, err)
+                                                                    : dial_in_turn(c, u, order, err);
     if (st != ST_OK) {
         mem_free(&s->budget, u, sizeof *u);
         return st;
@@ -273,18 +354,6 @@ Status uplink_open(Connection *c, ClusterTarget target, const UplinkOrder *order
 
 /* ---- within the node ---- */
 
-typedef struct Handover {
-    uint32_t group;
-    HandedClient client;
-    bool is_done;
-} Handover;
-
-static void offer(void *handover, uint32_t group, Server *s)
-{
-    Handover *h = handover;
-    h->is_done |= group == h->group && server_take_over(s, &h->client);
-}
-
 /* Only this server's firewall counts the connections of an address, so under such a limit it keeps them. */
 static bool may_hand_over(Connection *c, ClusterTarget target, const UplinkOrder *order)
 {
@@ -299,7 +368,7 @@ static Status hand_over(Connection *c, uint32_t group, const UplinkOrder *order,
     StrBuf hello;
     strbuf_init(&hello, &s->budget);
     put_hello(order->protocol, order->client, &hello);
-    Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening}};
+    Handover h = {.group = group, .client = {{c->fd, c->tls}, strbuf_str(&hello), order->opening, NULL}};
     net_poller_remove(&s->poller, c->fd);
     connection_share_socket(c, false);
     if (!hello.failed && group == 0) {
@@ -375,7 +444,7 @@ void uplink_note(Uplink *u, uint32_t signals)
         u->unread = true;
         u->unwritable = false;
         u->is_ending |= (signals & SIGNAL_UNLINK) != 0;
-        tls_arrived(u->socket.tls, u->is_ending);
+        note_arrival(u, u->is_ending);
     }
 }
 
@@ -386,8 +455,8 @@ size_t uplink_read(Connection *c, char *p, size_t room)
     if (!u->unread || u->has_ended) {
         return 0;
     }
-    const Status st = tls_read(u->socket.tls, p, room, NULL, &n);
-    u->unread = st == ST_OK && (u->is_ending || tls_may_have_more(u->socket.tls));
+    const Status st = receive(u, p, room, &n);
+    u->unread = st == ST_OK && (u->is_ending || u->socket.tls == NULL || tls_may_have_more(u->socket.tls));
     u->has_ended = st != ST_OK && (st != ST_WOULD_BLOCK || u->is_ending);
     u->is_ending |= u->has_ended;
     return st == ST_OK ? n : 0;
@@ -400,8 +469,7 @@ bool uplink_flush(Connection *c)
     while (!has_failed && !u->unwritable && outq_queued_bytes(&u->out) > 0) {
         struct iovec iov[VECTORS_MAX];
         size_t sent = 0;
-        const Status st =
-            tls_writev(u->socket.tls, iov, outq_vectors(&u->out, LSN_NONE, iov, VECTORS_MAX), NULL, &sent);
+        const Status st = transmit(u, iov, outq_vectors(&u->out, LSN_NONE, iov, VECTORS_MAX), &sent);
         if (st == ST_OK) {
             outq_consume(&u->out, sent);
         }

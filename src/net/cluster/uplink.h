@@ -3,7 +3,7 @@
  *
  * The server's poller watches it and gives the owner a turn, so a relayed client holds no thread. Only dialing waits on a worker,
  * and the server can run another worker in its place meanwhile. An uplink also ends when its node has been silent for
- * CLUSTER_PATIENCE_US, and one to the leader when another node leads. What has arrived by then can still be read.
+ * CLUSTER_PATIENCE_US, and one to a leader when another node leads its group. What has arrived by then can still be read.
  */
 #ifndef RDB_NET_CLUSTER_UPLINK_H
 #define RDB_NET_CLUSTER_UPLINK_H
@@ -58,6 +58,11 @@ void uplink_close(Connection *c);
 /* Detaches the uplink and keeps it open for reuse for a while, or closes it if it is ending or too many are idle. No
  * request or answer may be outstanding. */
 void uplink_keep(Connection *c);
+
+/* Takes the uplink, which has no queued output, from the connection. The caller owns the socket in *out_uplink. */
+void uplink_suspend(Connection *c, Uplink *out_uplink);
+/* Gives a connection of the node's next server a suspended uplink. If that fails, the uplink's socket is closed. */
+MUST_CHECK bool uplink_resume(Connection *c, const Uplink *suspended);
 
 /*
  * Gives a handed socket back to home's server, with an opening as in HandedClient. True: the connection is closed. No

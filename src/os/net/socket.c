@@ -27,6 +27,7 @@
 #include "os/net/dial.h"
 #include "os/process.h"
 #include "os/net/socket.h"
+#include "os/net/socket_pair.h"
 
 typedef union SocketAddr {
     struct sockaddr any;
@@ -575,6 +576,22 @@ Status net_dial(const NetAddr *to, const NetAddr *from, Error *err, int *out_fd)
     }
     set_flag(fd, IPPROTO_TCP, TCP_NODELAY);
     *out_fd = fd;
+    return ST_OK;
+}
+
+Status net_socket_pair(Error *err, int out_fds[2])
+{
+    int fds[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0) {
+        return dial_failed(err, errno);
+    }
+    const int limit = os_descriptor_limit(DESCRIPTOR_LASTING);
+    if (fds[0] >= limit || fds[1] >= limit) {
+        net_close(fds[0]);
+        net_close(fds[1]);
+        return dial_failed(err, EMFILE);
+    }
+    memcpy(out_fds, fds, sizeof fds);
     return ST_OK;
 }
 
