@@ -70,6 +70,8 @@ OWN = [
      'Sets how long running transactions get to end before a lead or a shard moves.', '10000', 100, 600000, None),
     ('cluster_keep_sessions', 'bool', 'sighup', '', CLUSTER,
      'Lets a move that the cluster starts by itself wait until the group has no sessions.', 'on', 0, 0, None),
+    ('cluster_spread_databases', 'bool', 'sighup', '', CLUSTER,
+     'Gives each database to one group, and spreads the databases over the nodes.', 'off', 0, 0, None),
     ('cluster_client_wait', 'integer', 'sighup', 'ms', CLUSTER,
      'Sets how long a node that stops or is drained waits for a busy client to leave, before it closes the connection between two transactions.', '5000', 0, 2147483647, None),
     ('cluster_drain_clients', 'bool', 'sighup', '', CLUSTER,

@@ -45,7 +45,7 @@ uint64_t cache_hash(const CatKey *k)
         memcpy(&w, k->name.p + i, k->name.len - i < 8 ? k->name.len - i : 8);
         h = mix64(h ^ w) + k->name.len;
     }
-    return h >= HASH_OF_ALL ? 0 : h; /* UINT64_MAX is not a key of U64Map */
+    return h >= HASH_OF_ALL_ENTRIES ? 0 : h; /* UINT64_MAX is not a key of U64Map */
 }
 
 static CacheBucket *bucket_of(Catalog *c, uint64_t hash)
@@ -163,7 +163,8 @@ static EpochNode *unlink_entries(CacheBucket *b, uint32_t chain, uint64_t hash, 
     while ((e = atomic_load_explicit(at, memory_order_relaxed)) != NULL) {
         CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
         const bool is_of_relation = e->kind == ENTRY_RELATION || e->kind == ENTRY_PARTITIONS;
-        if (oldest ? next == NULL : e->hash == hash || (hash == HASH_OF_ALL && is_of_relation)) {
+        const bool is_meant = e->hash == hash || hash == HASH_OF_ALL_ENTRIES || (hash == HASH_OF_ALL && is_of_relation);
+        if (oldest ? next == NULL : is_meant) {
             atomic_store_explicit(at, next, memory_order_release);
             e->node.next = out;
             out = &e->node;
@@ -226,6 +227,12 @@ static void grow_bucket(Catalog *c, CacheBucket *b, uint32_t n)
 uint64_t cache_seq(Catalog *c, uint64_t hash)
 {
     return atomic_load_explicit(&bucket_of(c, hash)->seq, memory_order_acquire); /* acquire: as in cache_get */
+}
+
+uint64_t cache_version(Catalog *c, uint64_t hash)
+{
+    const uint64_t seq = cache_seq(c, hash);
+    return atomic_load(&bucket_of(c, hash)->blocked) == 0 ? seq + 1 : 0;
 }
 
 /* K2: whoever changes the entry has moved the number before its commit is published. */
@@ -294,7 +301,7 @@ static void block_bucket(Catalog *c, CacheBucket *b, uint64_t hash)
     atomic_fetch_add_explicit(&b->blocked, 1, memory_order_seq_cst);
     atomic_fetch_add_explicit(&b->seq, 1, memory_order_seq_cst);
     EpochNode *old = NULL;
-    for (uint32_t i = 0; i < (hash == HASH_OF_ALL ? chain_count(b) : 1); i++) {
+    for (uint32_t i = 0; i < (hash >= HASH_OF_ALL_ENTRIES ? chain_count(b) : 1); i++) {
         old = unlink_entries(b, chain_number(hash) + i, hash, false, old);
     }
     spin_unlock(&b->lock);
@@ -312,12 +319,13 @@ static void unblock_bucket(CacheBucket *b)
 
 static unsigned buckets_of(uint64_t hash)
 {
-    return hash == HASH_OF_ALL ? CACHE_BUCKETS : 1;
+    return hash >= HASH_OF_ALL_ENTRIES ? CACHE_BUCKETS : 1;
 }
 
 void cache_block(Catalog *c, uint64_t hash)
 {
     atomic_fetch_add(&c->blocks_begun, 1);
+    atomic_fetch_add(&c->storage_drops, hash == HASH_OF_ALL_ENTRIES);
     for (unsigned i = 0; i < buckets_of(hash); i++) {
         block_bucket(c, bucket_of(c, hash - i), hash);
     }
@@ -330,6 +338,7 @@ void cache_unblock(Catalog *c, uint64_t hash)
         unblock_bucket(bucket_of(c, hash - i));
     }
     stamp_key(c, hash);
+    atomic_fetch_add(&c->storage_drops, hash == HASH_OF_ALL_ENTRIES);
     atomic_fetch_add(&c->blocks_ended, 1);
 }
 
@@ -420,6 +429,12 @@ Status catalog_touch_all_relations(Ctx *cx, CatView *v)
 {
     view_forget(v);
     return changed_hash(cx, v, HASH_OF_ALL);
+}
+
+Status catalog_touch_all_entries(Ctx *cx, CatView *v)
+{
+    view_forget(v);
+    return changed_hash(cx, v, HASH_OF_ALL_ENTRIES);
 }
 
 STATUS cat_changed_name(Ctx *cx, CatView *v, Oid schema, Str name)

@@ -111,6 +111,8 @@ struct CatView {
     Oid former_owner; /* the author of the running routine, if that has another owner now (rights/authorship.h) */
     struct CatReadSet *reads;  /* where look-ups are recorded (read_set.h); NULL = nowhere */
     bool has_untracked_change; /* V2 in read_set.h; cleared by catalog_view_begin */
+    uint32_t owner;            /* the group of a placed database (shard/database_owner.h); 0 = it is common */
+    uint64_t owner_version;    /* private: of the cache key from which `owner` was read; 0 = none */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */

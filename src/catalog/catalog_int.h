@@ -32,6 +32,8 @@ typedef struct CatDatabase {
     const Collator *collator; /* of its locale */
     bool sorts_as_glibc;      /* objects/collation.h */
     bool has_postgres_regex;  /* likewise */
+    uint64_t storage_drops;   /* Catalog.storage_drops when `tables` was last found current; under databases_mutex */
+    struct CatDatabase *next_replaced;
     CatTable tables[CAT_TABLE_COUNT];
 } CatDatabase;
 
@@ -104,6 +106,8 @@ struct CatEntry {
 
 /* As the hash of a changed key it stands for all relations. Prepared transactions keep hashes across restarts. */
 #define HASH_OF_ALL (UINT64_MAX - 1)
+/* Likewise for the entries of all kinds, and for the open catalogs of all databases. */
+#define HASH_OF_ALL_ENTRIES (UINT64_MAX - 2)
 
 enum { CACHE_BUCKETS = 2048 };
 typedef struct CacheBucket {
@@ -137,6 +141,8 @@ struct Catalog {
     U64Map databases;      /* OID -> CatDatabase */
     size_t databases_trim_at; /* at this count the dropped ones are freed */
     U64Map collator_of;    /* OID of a collation, with the two flags of a database above it -> Collator */
+    CatDatabase *replaced; /* under databases_mutex: handles of dropped storage that somebody may still hold */
+    _Atomic uint64_t storage_drops; /* rises before and after each commit with HASH_OF_ALL_ENTRIES */
     struct CollatorSet *collators;
     CatDatabase *shared;
     Stamps stamps;
@@ -148,6 +154,9 @@ struct Catalog {
     Mutex oid_mutex;             /* RANK_CATALOG_CACHE: the next three; held while more are reserved */
     uint64_t next_oid;
     uint64_t oid_end;
+    uint64_t spare_oids; /* the first count of the next borrowed range (objects/oids.h); 0 = none */
+    Status (*borrow_oids)(void *arg, Ctx *cx, bool waits, uint64_t *out_first);
+    void *borrow_arg;
     struct OidWindow *oid_window; /* objects/oids.h; NULL until the counter has wrapped round */
     _Atomic bool ready;    /* the catalog is open: purge may ask */
     Mutex sequences_mutex; /* RANK_CATALOG_CACHE: the map, and who is in it */
@@ -162,7 +171,7 @@ struct Catalog {
     CatBindIndex *bind_index;
     void *bind_arg;
     const SessionFacts *index_facts;
-    bool is_outside_home; /* shard/whole.h */
+    uint32_t group; /* shard/database_owner.h */
     /* upgrade/upgrade.h */
     int kept_format;  /* of catalog_keep_format, else 0 */
     int stale_format; /* of the root file if catalog_open has left an upgrade undone, else 0; set when it opens */
@@ -191,6 +200,12 @@ void cache_release(CatEntry *e);
 void cache_block(Catalog *c, uint64_t hash);
 void cache_unblock(Catalog *c, uint64_t hash);
 void cache_forget_relations(Catalog *c);
+/* Returns a number that changes whenever the key may have changed, or 0 while a commit may be changing it. */
+uint64_t cache_version(Catalog *c, uint64_t hash);
+/* Makes the commit of the view's transaction empty the cache, and have all open databases checked (database_get). */
+STATUS catalog_touch_all_entries(Ctx *cx, CatView *v);
+/* Drops all storage of a database, and its rows of pg_shdepend. In shard/database_owner.c. */
+STATUS database_drop_objects(Ctx *cx, CatView *v, Oid database);
 /* A reference to the partitions of a relation that is being loaded; NULL: they have to be read from their rows. */
 CatEntry *cache_get_partitions(CatView *v, const CatEntry *loading);
 /* Takes over an entry with the partitions that the transaction has just given a table. It may be dropped at any time. */

@@ -9,13 +9,16 @@
 /* Sets *out_has to whether the database has storage for any user table or sequence. */
 STATUS catalog_database_has_storage(Ctx *cx, CatView *v, Oid database, bool *out_has);
 
-/* ---- for this folder ---- */
+/* Inserts the row of a new database into pg_database. The groups that are to store it call database_copy next. */
+STATUS catalog_add_database(Ctx *cx, CatView *v, Str name, Oid owner, Oid *out_oid);
 
 /*
  * Copies the whole content of the template into the new database, in the view's transaction. With `template_db` 0 the
  * new database gets only the built-in objects.
  */
 STATUS database_copy(Ctx *cx, CatView *v, Oid template_db, Oid database);
+
+/* ---- for this folder ---- */
 
 struct CatStorage;
 /* Creates storage for a sequence whose next number is `value`, or the one after it if `called`. In sequence.c. */

@@ -90,6 +90,7 @@ catalog_sources = files(
   'objects/stale_indexes.c',
   'shape.c',
   'shard/far_temp.c',
+  'shard/database_owner.c',
   'shard/groups.c',
   'shard/key_hash.c',
   'shard/oid_tape.c',

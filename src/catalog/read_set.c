@@ -27,7 +27,8 @@ void stamp_key(Catalog *c, uint64_t key)
     spin_lock(&c->stamps.lock);
     const uint64_t now = atomic_load_explicit(&c->stamps.clock, memory_order_relaxed) + 1;
     for (unsigned i = 0; i < STAMP_PROBES; i++) {
-        atomic_store_explicit(key == HASH_OF_ALL ? &c->stamps.of_all : stamp_of(c, key, i), now, memory_order_release);
+        _Atomic uint64_t *stamp = key >= HASH_OF_ALL_ENTRIES ? &c->stamps.of_all : stamp_of(c, key, i);
+        atomic_store_explicit(stamp, now, memory_order_release);
     }
     atomic_store_explicit(&c->stamps.clock, now, memory_order_release);
     spin_unlock(&c->stamps.lock);

@@ -14,6 +14,7 @@
 #include "catalog/partition/referencing.h"
 #include "catalog/read_set.h"
 #include "catalog/rights/shared_depend.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/oid_tape.h"
 #include "storage/pool/damage.h"
 #include "txn/snapshot.h"
@@ -598,6 +599,9 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_authid, CAT_ROLE, pg_authid_rolname},
                    {CAT_pg_database, CAT_DATABASE, pg_database_datname},
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
+    if (UNLIKELY(catalog_view_is_placed(v)) && v->oid_tape == NULL) {
+        TRY(catalog_check_local_write(cx, v, no));
+    }
     Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, how == TAPE_INSERT) : ST_OK;
     told = told == ST_OK && v->oid_tape != NULL ? tape_note_row(cx, v, no, values, how) : told;
     told = told == ST_OK ? note_row_written(cx, v, no, values) : told;

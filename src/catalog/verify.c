@@ -13,12 +13,12 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/define/template.h"
 #include "catalog/method/covering.h"
 #include "catalog/method/method.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/shared_depend.h"
 #include "catalog/salvage/salvage_int.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/seed/seed.h"
 #include "storage/object/unlogged.h"
 #include "txn/prepared/prepared_rows.h"
@@ -566,9 +566,9 @@ static Status check_shared_dependencies(Ctx *cx, CatView *v, CatalogCheck *check
     }
     TRY(catalog_database_oids(cx, v, &databases, &n));
     for (uint32_t i = 0; i < n; i++) {
-        bool is_deferred = false;
-        TRY(catalog_is_deferred(cx, v, databases[i], &is_deferred));
-        if (!is_deferred) {
+        bool is_absent = false;
+        TRY(catalog_database_is_absent(cx, v, databases[i], &is_absent));
+        if (!is_absent) {
             TRY(catalog_in_database(cx, v, databases[i], check_dependencies_here, check));
         }
     }

@@ -5,6 +5,7 @@
  * listed as active (login.c). DROP and RENAME take ACCESS EXCLUSIVE, and then look for sessions. A copy takes SHARE, which lets logins
  * in, and keeps out work that must reach all databases: that takes ROW EXCLUSIVE.
  */
+#include "catalog/database_copy.h"
 #include "catalog/define/template.h"
 #include "catalog/objects/subscription.h"
 #include "catalog/other_database.h"
@@ -13,6 +14,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/locale/collation.h"
 #include "ddl/locale/database_locale.h"
+#include "ddl/shard/new_database.h"
 #include "ddl/tablespace/tablespace.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
@@ -296,19 +298,30 @@ static Status is_only_group(Ddl *d, bool *out_is)
     return ST_OK;
 }
 
-/* Each group copies by a snapshot of its own. So with several, nobody is in the template until the transaction ends. */
-static Status keep_template(Ddl *d, Oid from)
+/* Several groups copy by snapshots of their own. So for them nobody is in the template until the transaction ends. */
+static Status empty_template(Ddl *d, Oid from)
 {
     CatObject template;
-    bool is_alone = false;
-    TRY(may_copy(d, from));
-    TRY(is_only_group(d, &is_alone));
-    if (is_alone) {
-        return ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE);
-    }
     TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_EXCLUSIVE));
     TRY(catalog_object(d->cx, d->v, CAT_DATABASE, from, &template));
     return refuse_others(d, &template, false, "source database");
+}
+
+/* A placed copy is made in one group. The template stays there, because dropping its storage needs a stronger lock. */
+static Status keep_template(Ddl *d, Oid from, GroupId *out_owner, bool *out_is_alone)
+{
+    bool is_only = false;
+    if (from != 0) {
+        TRY(may_copy(d, from));
+        TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_ACCESS_SHARE));
+    }
+    TRY(is_only_group(d, &is_only));
+    TRY(ddl_choose_database_owner(d, from, out_owner));
+    *out_is_alone = is_only || *out_owner != OWNER_NONE;
+    if (from == 0) {
+        return ST_OK;
+    }
+    return *out_is_alone ? ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE) : empty_template(d, from);
 }
 
 /* They belong to sessions of the template. */
@@ -330,6 +343,7 @@ static Status drop_temporary_schemas(Session *session, Ctx *cx, CatView *v)
 typedef struct NewCopy {
     Ddl *d;
     Oid from;
+    bool is_alone; /* no other group makes the copy */
     NameChange names;
 } NewCopy;
 
@@ -337,10 +351,12 @@ typedef struct NewCopy {
 static Status adjust_catalogs(void *arg, Ctx *cx, CatView *v)
 {
     const NewCopy *c = arg;
-    bool is_alone = false;
-    TRY(is_only_group(c->d, &is_alone));
-    if (is_alone) {
-        TRY(drop_temporary_schemas(c->d->s, cx, v));
+    if (c->is_alone) {
+        OidTape *tape = v->oid_tape; /* The other groups do not drop these. */
+        v->oid_tape = NULL;
+        const Status st = drop_temporary_schemas(c->d->s, cx, v);
+        v->oid_tape = tape;
+        TRY(st);
     }
     return feed_copy_database(cx, engine_feed(c->d->s->engine), v, c->from, c->names.oid);
 }
@@ -370,29 +386,40 @@ static Status set_tablespace(Ddl *d, Oid database, Str name, Oid model)
     return set_columns(d, database, &(CatSet){pg_database_dattablespace, cat_oid(oid)}, 1);
 }
 
+/* The row of pg_database has its locale already. */
+static Status store_copy(NewCopy *copy)
+{
+    Ddl *d = copy->d;
+    const Oid oid = copy->names.oid;
+    TRY(database_copy(d->cx, d->v, copy->from, oid));
+    TRY(projections_copied(d->s, copy->from, oid));
+    return copy->from != 0 ? catalog_with_new_database(d->cx, d->v, oid, finish_copy, copy) : ST_OK;
+}
+
 Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
 {
     DatabaseOptions o = {.owner = d->s->role};
     CatSet locale[LOCALE_COLUMNS];
     Oid from, oid;
-    bool is_deferred = false;
+    GroupId owner = OWNER_NONE;
+    bool is_deferred = false, is_alone = false;
     TRY(session_prevent_block(d->s, "CREATE DATABASE"));
     TRY(read_options(d, &q->options, true, &o));
     TRY(check_shared_name(d, q->name));
     TRY(may_create_databases(d, "permission denied to create database"));
     TRY(ddl_may_give_to(d, o.owner));
     TRY(find_template(d, o.template_name, &from));
-    TRY(from != 0 ? keep_template(d, from) : ST_OK);
+    TRY(keep_template(d, from, &owner, &is_alone));
     TRY(database_choose_locale(d, &o.locale, from != 0 ? from : OID_TEMPLATE1, from == 0, locale));
     TRY(catalog_is_deferred(d->cx, d->v, from, &is_deferred));
     from = is_deferred ? 0 : from;
-    TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
-    TRY(projections_copied(d->s, from, oid));
+    TRY(catalog_add_database(d->cx, d->v, q->name, o.owner, &oid));
+    TRY(catalog_put_database_owner(d->cx, d->v, &(CatDatabaseOwner){.database = oid, .owner = owner}));
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
     TRY(set_tablespace(d, oid, o.tablespace, from));
-    if (from != 0) {
-        NewCopy copy = {d, from, {NAME_COPY, oid, o.template_name.len > 0 ? o.template_name.p : "template1", q->name.p}};
-        TRY(catalog_with_new_database(d->cx, d->v, oid, finish_copy, &copy));
+    if (owner == OWNER_NONE || owner == session_group(d->s)) {
+        const char *template_name = o.template_name.len > 0 ? o.template_name.p : "template1";
+        TRY(store_copy(&(NewCopy){d, from, is_alone, {NAME_COPY, oid, template_name, q->name.p}}));
     }
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }

@@ -89,6 +89,7 @@ ddl_sources = files(
   'routine/function.c',
   'routine/language.c',
   'shard/convert.c',
+  'shard/new_database.c',
   'shard/place.c',
   'shard/steps.c',
   'shard/texts.c',

@@ -1,6 +1,8 @@
 /*
  * distributed/distribution.c: the table by which transactions and statements reach the other groups.
  */
+#include "catalog/shard/database_owner.h"
+#include "distributed/define/shared_objects.h"
 #include "distributed/distributed.h"
 
 #include "distributed/activity.h"
@@ -20,6 +22,9 @@ static Status define(Session *s, const char *name, const AstNode *tree, Str text
                      void *arg)
 {
     Definition definition;
+    if (catalog_view_is_placed(&s->view) && tree != NULL && definition_scope(tree) != DEFINES_IN_DATABASE) {
+        return definition_run_shared(s, name, tree, text, run, arg);
+    }
     const Status st = definition_begin(s, name, tree, text, &definition);
     return definition_end(&definition, st == ST_OK ? run(s, arg) : st);
 }

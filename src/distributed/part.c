@@ -1,6 +1,7 @@
 /*
  * distributed/part.c: the life cycle of this module in an engine.
  */
+#include "distributed/databases/databases.h"
 #include "distributed/distributed.h"
 
 #include "distributed/backup/backup.h"
@@ -27,6 +28,13 @@ static Status register_sql(Ctx *cx, Engine *e)
     commit_view_register(&e->registry);
     TRY(cluster_sql_register(&e->registry, cx->err));
     return definition_functions_register(&e->registry, cx->err);
+}
+
+static Status open_catalog(Ctx *cx, Engine *e)
+{
+    (void)cx;
+    databases_borrow_oids(e);
+    return ST_OK;
 }
 
 static Status promote(Ctx *cx, Engine *e)
@@ -85,6 +93,7 @@ const EnginePart DISTRIBUTED_PART = {
     .prepare = prepare,
     .steps[STEP_REGISTER] = register_sql,
     .steps[STEP_INITIALISE] = local_groups_found,
+    .steps[STEP_OPEN] = open_catalog,
     .steps[STEP_SERVE] = serve,
     .steps[STEP_PROMOTE] = promote,
     .steps[STEP_LEAD] = lead,

@@ -40,6 +40,9 @@ typedef enum CallKind {
     CALL_SAMPLE = 18,     /* rows for ANALYZE, and its results; likewise */
     CALL_EVENTS = 20,     /* changes for home's event store; likewise */
     CALL_FOLLOWER = 21,   /* locks and positions for a reader on a follower; likewise */
+    CALL_DATABASES = 22,  /* owners of databases, their loads, and ranges of OIDs; from format 7 on */
+    CALL_DATABASE_MOVE = 23, /* the copy of a database that moves; likewise */
+    CALL_CLUSTER_WIDE = 24,  /* what a placed database needs of the whole cluster; likewise */
     CALL_KINDS
 } CallKind;
 

@@ -6,7 +6,9 @@
  */
 #include "distributed/seed.h"
 
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/seed/seed.h"
+#include "catalog/upgrade/features.h"
 #include "session/core.h"
 #include "distributed/move/place.h"
 #include "distributed/move/rows.h"
@@ -199,7 +201,12 @@ static Status copy_all(Seeding *z, Session *s)
     TRY(copy_catalog(z, s, 0));
     TRY(catalog_database_oids(&s->cx, &s->view, &databases, &n));
     for (uint32_t i = 0; i < n; i++) {
+        CatDatabaseOwner row;
         bool has_references = false;
+        TRY(catalog_database_owner(&s->cx, &s->view, databases[i], &row));
+        if (row.owner != OWNER_NONE) {
+            continue;
+        }
         TRY(copy_catalog(z, s, databases[i]));
         TRY(catalog_has_reference_tables(&s->cx, &s->view, databases[i], &has_references));
         TRY(has_references ? in_session(z, &s->cx, databases[i], copy_reference_tables) : ST_OK);
@@ -242,19 +249,23 @@ static Status seed(Seeding *z, Session *s)
 }
 
 /* A session in template1 is in the way of CREATE DATABASE. */
-static Status note_open_database(void *io_chosen, Ctx *cx, const CatRow *row)
-{
-    Oid *chosen = io_chosen;
-    (void)cx;
-    if (row->values[pg_database_datallowconn].u8 != 0 && (*chosen == 0 || *chosen == OID_TEMPLATE1)) {
-        *chosen = cat_get_oid(&row->values[pg_database_oid]);
-    }
-    return ST_OK;
-}
-
 Status choose_open_database(void *out_database, Ctx *cx, CatView *v)
 {
-    return cat_scan(cx, v, CAT_pg_database, note_open_database, out_database);
+    /* A session in a database of a user would be in the way of placing it. */
+    const bool may_be_placed = feature_is_active(v->catalog, FEATURE_PLACED_DATABASES);
+    Oid *chosen = out_database;
+    CatRowSet all;
+    TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &all));
+    for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
+        const Oid database = cat_get_oid(&row->values[pg_database_oid]);
+        const bool is_better = *chosen == OID_TEMPLATE1 && (database < OID_FIRST_NORMAL || !may_be_placed);
+        CatDatabaseOwner placed;
+        TRY(catalog_database_owner(cx, v, database, &placed));
+        if (row->values[pg_database_datallowconn].u8 != 0 && placed.owner == OWNER_NONE && (*chosen == 0 || is_better)) {
+            *chosen = database;
+        }
+    }
+    return ST_OK;
 }
 
 Status shard_seed(Ctx *cx, Engine *e, GroupId group)

@@ -18,6 +18,7 @@
 
 #include "catalog/other_database.h"
 #include "catalog/objects/sequence_range.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 #include "txn/distributed.h"
@@ -208,8 +209,8 @@ static Status set_and_void(Ctx *cx, Engine *e, CatView *v, const CatRelation *re
 {
     GroupList members;
     TRY(catalog_sequence_set(cx, v, rel, value, called));
-    TRY(catalog_member_groups(cx, v, &members));
-    group_list_remove(&members, GROUP_HOME);
+    TRY(catalog_database_groups(cx, v, &members));
+    group_list_remove(&members, catalog_group(v->catalog));
     for (uint32_t i = 0; i < members.n; i++) {
         SequenceCall call = {.op = OP_VOID, .database = v->database, .sequence = rel->oid};
         const Status st = ask(cx, e, members.v[i], &call);
@@ -312,7 +313,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
 {
     Session *s = session;
     SequenceRanges *all = s->engine->ranges;
-    if (all == NULL || (tape_replays(&s->view) && s->view.oid_tape->lent_sequence == rel->oid)) {
+    if (session_owns_database(s) || (tape_replays(&s->view) && s->view.oid_tape->lent_sequence == rel->oid)) {
         return catalog_sequence_next(cx, &s->view, rel, out_value);
     }
     for (unsigned fetches = 1;; fetches++) {
@@ -338,7 +339,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
 Status shard_sequence_set(void *session, Ctx *cx, const CatRelation *rel, int64_t value, bool called)
 {
     Session *s = session;
-    if (s->engine->ranges == NULL) {
+    if (session_owns_database(s)) {
         return set_and_void(cx, s->engine, &s->view, rel, value, called);
     }
     SequenceCall call = call_about(s, OP_SET, rel);
@@ -350,7 +351,7 @@ Status shard_sequence_set(void *session, Ctx *cx, const CatRelation *rel, int64_
 Status shard_sequence_state(void *session, Ctx *cx, const CatRelation *rel, int64_t *out_last, bool *out_called)
 {
     Session *s = session;
-    if (s->engine->ranges == NULL) {
+    if (session_owns_database(s)) {
         return catalog_sequence_state(cx, &s->view, rel, out_last, out_called);
     }
     SequenceCall call = call_about(s, OP_STATE, rel);

@@ -82,7 +82,7 @@ static Status relation_sizes(void *session, const CatRelation *table, Oid relati
     GroupList groups = {0};
     if (table->placement != NULL) {
         TRY(catalog_member_groups(&s->cx, &s->view, &groups));
-    } else if (cat_is_home_table(table) && session_group(s) != GROUP_HOME) {
+    } else if (cat_is_home_table(table) && !session_owns_database(s)) {
         group_list_add(&groups, GROUP_HOME);
         *io_sizes = (SysSizes){0};
     }

@@ -190,6 +190,7 @@ struct LockOwner {
     _Atomic uint64_t txn;         /* 0 = none; written by the owner's thread, read by anybody */
     _Atomic uint64_t virtual_txn; /* likewise; numbers the owner's transactions, also those that get no id */
     uint64_t txn_count;
+    bool is_secondary; /* set before its first lock: its session has another owner, which the views show as running */
     bool never_waits; /* set by its thread: a wait ends at once, as by a timeout */
 
     /* The owner's thread alone: what it holds, by tag and in the order of acquisition. */

@@ -103,7 +103,7 @@ static bool copy_owner(LockOwner *o, InfoVec *infos, bool *io_has_sets)
     }
     LockInfo running = fast_info(o, (LockTag){LOCK_KIND_VIRTUAL, {o->serial}}, LOCK_EXCLUSIVE);
     running.tag.field[1] = running.virtual_txn;
-    if (!ok || (running.virtual_txn != 0 && !VEC_PUSH(infos, running))) {
+    if (!ok || (running.virtual_txn != 0 && !o->is_secondary && !VEC_PUSH(infos, running))) {
         return false;
     }
     TxnId txn = txn_of(o);

@@ -8,8 +8,8 @@
 #include <stdio.h>
 
 #include "base/guard.h"
-#include "catalog/define/template.h"
 #include "catalog/other_database.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/earlier_keys.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/ddl.h"
@@ -108,9 +108,9 @@ static Status list_databases(void *arg, Ctx *cx, CatView *v)
     }
     for (uint32_t i = 0; i < set.n; i++) {
         const Oid database = cat_get_oid(&set.rows[i].values[pg_database_oid]);
-        bool is_deferred = false;
-        TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-        if (!is_deferred && !VEC_PUSH(&r->databases, database)) {
+        bool is_absent = false;
+        TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+        if (!is_absent && !VEC_PUSH(&r->databases, database)) {
             return ctx_nomem(cx, sizeof database);
         }
     }

@@ -29,6 +29,7 @@ struct Login {
     WireStart start; /* points into `body` */
     RelayedClient from;
     bool is_served_here;
+    GroupId owner; /* of the database, if it is placed */
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
     ReplicationMode replication;
@@ -595,7 +596,10 @@ static Str asked_key(const Login *l)
 static void choose_route(Connection *c, const LoginRouting *routing)
 {
     Login *l = pg(c)->login;
-    const ClusterRoute route = l->is_served_here ? l->from.route : (ClusterRoute)routing->route;
+    const ClusterRoute asked = l->is_served_here ? l->from.route : (ClusterRoute)routing->route;
+    l->owner = l->replication != REPLICATION_PHYSICAL ? routing->owner : 0;
+    const bool needs_owner = l->owner > GROUP_HOME || (l->owner == GROUP_HOME && asked == CLUSTER_ROUTE_ANY);
+    const ClusterRoute route = needs_owner ? CLUSTER_ROUTE_LEADER : asked;
     const bool wants_leader = route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY;
     const bool is_client = l->replication == REPLICATION_NONE;
     l->from.route = wants_leader && (!is_client || routing->group != 0) ? CLUSTER_ROUTE_LEADER : route;
@@ -671,7 +675,8 @@ bool login_seek_node(Connection *c)
     }
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL,
                                .client = &l->from,
-                               .group = pg(c)->key_group,
+                               .group = l->owner > GROUP_HOME ? l->owner : pg(c)->key_group,
+                               .needs_group = l->owner > GROUP_HOME,
                                .opening = opening_of(c),
                                .reuse = relay_reuse(c),
                                .since_us = l->heard_us};

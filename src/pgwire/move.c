@@ -24,17 +24,20 @@
  */
 #include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
+#include "net/login.h"
 #include "net/task.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
 #include "pgwire/relay_scan.h"
 #include "session/cluster/carry.h"
 #include "session/cluster/cluster_key.h"
+#include "session/cluster/ownership.h"
 #include "session/replica/replica.h"
 
 enum {
     READ_BYTES = 16 * 1024,
     AGAIN_US = 50 * 1000,
+    HELD_POLL_US = 10 * 1000,
     GROUP_AWAITED_US = 1000 * 1000, /* after that home's leader stands in */
     LOOK_EVERY_US = 2 * 1000 * 1000,
     RETURN_US = 5 * 1000 * 1000,
@@ -196,7 +199,8 @@ static bool has_better_server(Connection *c)
     PgState *state = pg(c);
     const ServerCluster *cluster = server_cluster(c->server);
     const bool wants_group = state->key_group != 0 || (state->route == CLUSTER_ROUTE_ANY && c->relayed != NULL);
-    if (!wants_group || !session_is_at_home(state->session) || os_monotonic_us() < state->next_look_us) {
+    if (!wants_group || !session_is_at_home(state->session) || session_database_is_placed(state->session) ||
+        os_monotonic_us() < state->next_look_us) {
         return false;
     }
     ClusterTarget target = {0};
@@ -238,6 +242,46 @@ static bool follows_leader(const Connection *c)
     const ClusterRoute route = pg(c)->route;
     return route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY ||
            (route == CLUSTER_ROUTE_DIRECT && !engine_is_follower(server_engine(c->server)));
+}
+
+/* `why` completes the error. */
+static void end_for_database(Connection *c, const char *why)
+{
+    Error problem;
+    err_clear(&problem);
+    (void)session_lost_database(pg(c)->session, &problem);
+    err_detail(&problem, "%s So it cannot move.", why);
+    connection_end(c, &problem);
+}
+
+/* The session takes no more requests here, whether it can leave now, later or never. */
+static void follow_database(Connection *c)
+{
+    PgState *state = pg(c);
+    const char *why_pinned = !follows_leader(c)                       ? "The session's route ties it to its node."
+                             : !wire_is_between_messages(&state->in) ? "The session is in the middle of a message."
+                                                                    : session_why_pinned(state->session);
+    if (why_pinned != NULL || c->terminated) {
+        end_for_database(c, why_pinned != NULL ? why_pinned : "The session has been terminated.");
+        return;
+    }
+    (void)connection_flush(c, true);
+    if (outq_queued_bytes(&c->out) > 0 || c->broken) {
+        state->is_leaving = true;
+    } else if (!leave(c)) {
+        end_for_database(c, "The session's node has no room for it.");
+    }
+}
+
+bool move_reserve_database(Connection *c)
+{
+    const DatabaseAccess access = session_reserve_database(pg(c)->session);
+    if (UNLIKELY(access == DATABASE_IS_HELD)) {
+        task_wake_at(c, os_monotonic_us() + HELD_POLL_US);
+    } else if (UNLIKELY(access == DATABASE_HAS_LEFT)) {
+        follow_database(c);
+    }
+    return access == DATABASE_IS_HERE;
 }
 
 bool move_if_due(Connection *c)
@@ -396,6 +440,19 @@ static void collect(Connection *c)
     }
 }
 
+/* Returns the owner of the session's database, or 0 if it is common. A wrong answer costs another attempt. */
+static GroupId find_owner(Connection *c, const Move *m)
+{
+    Error ignored;
+    CarriedLogin who;
+    LoginRouting routing;
+    err_clear(&ignored);
+    const Str carried = {m->bytes.p + sizeof(ParcelHead), m->parcel_bytes - sizeof(ParcelHead)};
+    const bool is_found = carried_login(carried, &ignored, &who) == ST_OK &&
+                          login_routing(c, who.user, who.database, STR_LIT(""), &ignored, &routing) == ST_OK;
+    return is_found ? routing.owner : 0;
+}
+
 static void seek(Connection *c)
 {
     Move *m = pg(c)->move;
@@ -405,14 +462,16 @@ static void seek(Connection *c)
         task_wake_at(c, now_us + AGAIN_US);
         return;
     }
-    const bool goes_home = head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
+    const GroupId owner = find_owner(c, m);
+    const bool goes_home = owner != 0 ? owner == GROUP_HOME : head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
     RelayedClient client;
     connection_relayed_client(c, &client);
-    client.route = goes_home ? CLUSTER_ROUTE_LEADER : (ClusterRoute)head.route;
+    client.route = goes_home || owner != 0 ? CLUSTER_ROUTE_LEADER : (ClusterRoute)head.route;
     client.parcel_bytes = (uint32_t)m->parcel_bytes;
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL,
                                .client = &client,
-                               .group = goes_home ? 0 : head.key_group,
+                               .group = goes_home ? 0 : owner != 0 ? owner : head.key_group,
+                               .needs_group = owner != 0,
                                .opening = strbuf_str(&m->bytes),
                                .reuse = relay_reuse(c),
                                .waits_on = true,

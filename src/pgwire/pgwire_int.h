@@ -139,6 +139,11 @@ void relay_free(Connection *c);
  * true if no message may be taken, because the session has left or ended, or is_leaving. The connection may be closed
  * then. */
 bool move_if_due(Connection *c);
+/*
+ * Reserves the database of such a session for its next request (session/cluster/ownership.h). Returns false if no message
+ * may be taken: a move holds the database and a wake-up follows, or the session leaves or ends as in move_if_due.
+ */
+bool move_reserve_database(Connection *c);
 /* Starts receiving a moved session. `bytes` begin with its serialized state (the parcel), followed by requests; what
  * they lack of the parcel follows on the socket. */
 void move_take_parcel(Connection *c, Str bytes, size_t parcel_bytes);

@@ -8,6 +8,7 @@
 #include "net/cluster/reuse.h"
 #include "pgwire/pgwire_int.h"
 #include "session/cluster/carry.h"
+#include "session/cluster/ownership.h"
 #include "session/log/server_log.h"
 #include "session/replica/reads.h"
 
@@ -356,7 +357,7 @@ static bool cluster_lets_on(Connection *c)
     if (pg(c)->seeks_node && (!login_seek_node(c) || c->fd < 0 || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
-    if (is_idle(c) && session_status(pg(c)->session) == 'I' && (move_if_due(c) || is_dismissed(c))) {
+    if (is_idle(c) && session_status(pg(c)->session) == 'I' && (move_if_due(c) || is_dismissed(c) || !move_reserve_database(c))) {
         return false;
     }
     return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
@@ -530,6 +531,9 @@ static Turn take_turn(Connection *c, uint32_t bits)
     }
     if (c->fd >= 0 && !c->ending) {
         more = serve(c);
+    }
+    if (UNLIKELY(pg(c)->is_fenced) && c->fd >= 0 && is_idle(c)) {
+        session_release_database(pg(c)->session);
     }
     if (UNLIKELY(c->throttle.marked > 0) && !more && is_held(c)) {
         return TURN_HELD;

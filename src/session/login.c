@@ -10,6 +10,7 @@
 #include "catalog/objects/collation.h"
 #include "catalog/rights/role_rights.h"
 #include "session/cluster/carry.h"
+#include "session/cluster/ownership.h"
 #include "session/core.h"
 #include "session/trigger/event_trigger.h"
 
@@ -59,6 +60,7 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     } else if (database.oid == 0) {
         return err_set(&s->error, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", o->database);
     }
+    TRY(ownership_admit_login(&s->cx, &s->view, &database));
     s->session_role = s->role = s->own->login.role = role.oid;
     s->superuser = s->own->login.is_superuser = role.superuser;
     *out_database = database.oid;

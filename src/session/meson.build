@@ -18,6 +18,7 @@ session_sources = files(
   'cluster/cluster_key.c',
   'cluster/groups.c',
   'cluster/locality.c',
+  'cluster/ownership.c',
   'command.c',
   'command_table.c',
   'constraint/check_queue.c',

@@ -115,7 +115,7 @@ Status session_must_be_superuser(Session *s, const char *text)
 Status session_prevent_block(Session *s, const char *command)
 {
     const Block *b = &s->own->block;
-    if (tape_replays(&s->view)) { /* home has asked, and commits for all members */
+    if (tape_replays(&s->view) || (session_is_participant(s) && s->view.oid_tape != NULL)) { /* The coordinator has asked. */
         return ST_OK;
     }
     if (b->state == BLOCK_NONE && s->own->frame->in_routine) {

@@ -172,6 +172,8 @@ void session_check_plans_again(Session *s);
 
 /* The group of the session's engine; GROUP_HOME on a single server. */
 GroupId session_group(const Session *s);
+/* Returns whether that group has the ordinary tables, advisory locks and events of the session's database. */
+bool session_owns_database(const Session *s);
 bool session_is_participant(const Session *s);
 /* For a plan that a command starts itself, under the snapshot of its statement: sets env->remote until its portal ends. */
 STATUS session_plan_begins(Session *s, const Plan *p, ExecEnv *env);

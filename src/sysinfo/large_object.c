@@ -20,7 +20,7 @@ enum { FROM_START, FROM_OFFSET, FROM_END };
 
 static Status may_write(SysRow *r, const char *function)
 {
-    TRY(whole_require_home(r->cx, r->view, "a large object"));
+    TRY(whole_require_owner(r->cx, r->view, "a large object"));
     return r->session->read_only != NULL && *r->session->read_only
                ? err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute %s in a read-only transaction",
                          function)

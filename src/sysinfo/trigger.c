@@ -2,11 +2,11 @@
  * sysinfo/trigger.c: pg_get_triggerdef, pg_trigger_depth, row_security_active, rustdb_has_login_trigger.
  */
 #include "bind/stored/row_condition.h"
-#include "catalog/define/template.h"
 #include "catalog/objects/user_trigger.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/authorship.h"
 #include "catalog/rights/policy.h"
+#include "catalog/shard/database_owner.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* ---- pg_get_triggerdef ---- */
@@ -184,10 +184,10 @@ static Status find_login_trigger(void *out_found, Ctx *cx, CatView *v)
 SYS_FN(has_login_trigger)
 {
     CatObject database;
-    bool is_deferred = false, found = false;
+    bool is_absent = false, found = false;
     TRY(catalog_object(r->cx, r->view, CAT_DATABASE, sys_oid(r, 0), &database));
-    TRY(catalog_is_deferred(r->cx, r->view, database.oid, &is_deferred));
-    const bool is_stored = database.oid != 0 && !is_deferred;
+    TRY(catalog_database_is_absent(r->cx, r->view, database.oid, &is_absent));
+    const bool is_stored = database.oid != 0 && !is_absent;
     const Status st = is_stored ? catalog_in_database(r->cx, r->view, database.oid, find_login_trigger, &found) : ST_OK;
     TRY(st == ST_INVALID_CATALOG_NAME ? ST_OK : st);
     err_clear(r->cx->err);

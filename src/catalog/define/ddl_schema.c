@@ -7,9 +7,9 @@
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/oids.h"
 #include "catalog/rights/shared_depend.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/oid_tape.h"
 #include "txn/losers/losers.h"
-#include "txn/objects.h"
 #include "types/datetime/datetime.h"
 
 enum { OID_NAMESPACE_CLASS = 2615 };
@@ -150,7 +150,7 @@ static STATUS database_row(Ctx *cx, CatView *v, Oid oid, Str name, Oid owner)
     return cat_insert(cx, v, CAT_pg_database, r);
 }
 
-STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, Oid owner, Oid *out_oid)
+STATUS catalog_add_database(Ctx *cx, CatView *v, Str name, Oid owner, Oid *out_oid)
 {
     CatObject o;
     TRY(txn_wait_losers(cx, v->catalog->ts));
@@ -164,31 +164,23 @@ STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, O
     if (st == ST_OK) {
         st = catalog_draw_oid(cx, v, out_oid);
     }
-    if (st == ST_OK) {
-        st = database_row(cx, v, *out_oid, name, owner);
-    }
-    return st == ST_OK ? database_copy(cx, v, template_db, *out_oid) : st;
+    return st == ST_OK ? database_row(cx, v, *out_oid, name, owner) : st;
+}
+
+STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, Oid owner, Oid *out_oid)
+{
+    TRY(catalog_add_database(cx, v, name, owner, out_oid));
+    return database_copy(cx, v, template_db, *out_oid);
 }
 
 STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)
 {
-    CatRowSet set;
     HeapValue key = cat_oid(oid);
     if (oid < OID_FIRST_NORMAL && oid != OID_POSTGRES_DB) {
         return err_set(cx->err, ST_WRONG_OBJECT_TYPE, "cannot drop a template database");
     }
-    TRY(txn_wait_losers(cx, v->catalog->ts));
-    TRY(shared_depend_forget(cx, v, oid));
-    Status st = cat_find(cx, v, rdb_storage_relation_index, &key, 1, &set);
-    for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
-        const HeapValue *r = set.rows[i].values;
-        const ObjectRef object = {{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}};
-        /* It has no sessions, and those of other databases read only its catalogs. */
-        st = cat_get_oid(&r[rdb_storage_relid]) >= OID_FIRST_NORMAL ? txn_drop_locked_object(cx, v->txn, object) : txn_drop_object(cx, v->txn, object);
-        if (st == ST_OK) {
-            st = cat_delete(cx, v, CAT_rdb_storage, &set.rows[i]);
-        }
-    }
-    st = st == ST_OK ? catalog_retire_oid(cx, v, oid) : st;
-    return st == ST_OK ? delete_where(cx, v, pg_database_oid_index, &key, 1) : st;
+    TRY(database_drop_objects(cx, v, oid));
+    TRY(catalog_put_database_owner(cx, v, &(CatDatabaseOwner){.database = oid, .owner = OWNER_NONE}));
+    TRY(catalog_retire_oid(cx, v, oid));
+    return delete_where(cx, v, pg_database_oid_index, &key, 1);
 }

@@ -119,7 +119,7 @@ static Status delete_pages_from(Ctx *cx, CatView *v, Oid oid, int32_t first)
 
 Status large_object_create(Ctx *cx, CatView *v, Oid *io_oid)
 {
-    TRY(whole_require_home(cx, v, "a large object"));
+    TRY(whole_require_owner(cx, v, "a large object"));
     TRY(catalog_keep_role(cx, v, v->role));
     /* A client may have chosen an OID that the counter has yet to reach. */
     for (bool taken = *io_oid == 0; taken;) {
@@ -160,7 +160,7 @@ Status large_object_remove(Ctx *cx, CatView *v, Oid oid)
 
 Status large_object_open(Ctx *cx, CatView *v, Oid oid, bool writes, LargeObject *out_object, CatRow *out_metadata)
 {
-    TRY(whole_require_home(cx, v, "a large object"));
+    TRY(whole_require_owner(cx, v, "a large object"));
     *out_object = (LargeObject){.oid = oid, .writes = writes, .has_view = !writes && txn_snapshot_ts(v->txn).v != 0};
     TRY(writes ? large_object_lock(cx, v, oid, LOCK_ACCESS_SHARE) : ST_OK);
     if (out_object->has_view) {

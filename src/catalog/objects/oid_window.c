@@ -7,8 +7,8 @@
 #include "base/try.h"
 #include "base/varint.h"
 #include "catalog/catalog_int.h"
-#include "catalog/define/template.h"
 #include "catalog/objects/oids.h"
+#include "catalog/shard/database_owner.h"
 #include "storage/pool/damage.h"
 
 /* A key column is a byte that says "not NULL", then the value, big-endian, with the sign bit of a signed one flipped. */
@@ -109,9 +109,9 @@ static Status note_database(Ctx *cx, CatView *v, Oid database, OidWindow *w)
         {.index = rdb_horizon_relation_index, .is_second = true, .leading = database},
     };
     CatDatabase *db = NULL;
-    bool is_deferred = false;
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    if (is_deferred) {
+    bool is_absent = false;
+    TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+    if (is_absent) {
         return ST_OK;
     }
     TRY(database_get(cx, v->catalog, database, &db));

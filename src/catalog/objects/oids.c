@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/whole.h"
+#include "catalog/upgrade/features.h"
 #include "types/extensions/extension.h"
 
 enum { OID_BATCH = 256, COUNTER_OID = 1, ROUND_OIDS = OID_EXTENSION_FIRST - OID_FIRST_NORMAL };
@@ -45,20 +46,44 @@ Status catalog_retire_oid(Ctx *cx, CatView *v, Oid oid)
     return oid >= OID_FIRST_NORMAL ? cat_insert(cx, v, CAT_rdb_counter, row) : ST_OK;
 }
 
-static Status advance_counter(Ctx *cx, CatView *v, uint64_t *out_first)
+static Status advance_counter(Ctx *cx, CatView *v, uint32_t n, uint64_t *out_first)
 {
     CatRow row;
     TRY(read_counter(cx, v, &row, out_first));
-    return write_counter(cx, v, &row, *out_first + OID_BATCH);
+    return write_counter(cx, v, &row, *out_first + n);
 }
 
-static Status reserve_batch_locked(Ctx *cx, Catalog *c)
+static Status reserve_locked(Ctx *cx, Catalog *c, uint32_t n, uint64_t *out_first)
 {
     CatView v;
-    uint64_t first = 0;
     TRY(ctx_poll(cx));
     TRY(internal_begin(cx, c, 0, &v));
-    TRY(internal_end(cx, &v, advance_counter(cx, &v, &first)));
+    return internal_end(cx, &v, advance_counter(cx, &v, n, out_first));
+}
+
+Status catalog_lend_oids(Ctx *cx, Catalog *c, uint64_t *out_first)
+{
+    ASSERT(c->group == GROUP_HOME);
+    mutex_lock(&c->oid_mutex);
+    const Status st = reserve_locked(cx, c, LENT_OIDS, out_first);
+    mutex_unlock(&c->oid_mutex);
+    return st;
+}
+
+/* Outside the home group it returns ST_END, with no error recorded, if no range has been borrowed. */
+static Status reserve_batch_locked(Ctx *cx, Catalog *c)
+{
+    uint64_t first = 0;
+    if (c->group != GROUP_HOME) {
+        if (c->spare_oids == 0) {
+            return ST_END;
+        }
+        c->next_oid = c->spare_oids;
+        c->oid_end = c->spare_oids + LENT_OIDS;
+        c->spare_oids = 0;
+        return ST_OK;
+    }
+    TRY(reserve_locked(cx, c, OID_BATCH, &first));
     c->next_oid = first;
     c->oid_end = first + OID_BATCH;
     return ST_OK;
@@ -125,10 +150,62 @@ Status catalog_peek_oid(Ctx *cx, CatView *v, Oid *out_oid)
     return ST_OK;
 }
 
+/* ---- borrowing ---- */
+
+void catalog_set_oid_lender(Catalog *c, CatOidLender *borrow, void *arg)
+{
+    c->borrow_oids = borrow;
+    c->borrow_arg = arg;
+}
+
+/* The counts must rise for the window's sake, so a range that another thread has overtaken is dropped. */
+static Status borrow_range(Ctx *cx, Catalog *c, bool waits)
+{
+    uint64_t first = 0;
+    TRY(c->borrow_oids(c->borrow_arg, cx, waits, &first));
+    mutex_lock(&c->oid_mutex);
+    if (c->spare_oids == 0 && first >= c->oid_end) {
+        c->spare_oids = first;
+    }
+    mutex_unlock(&c->oid_mutex);
+    return ST_OK;
+}
+
+/* A failure does no harm, because the group still has OIDs. */
+static void borrow_ahead(const Ctx *cx, Catalog *c)
+{
+    Error ignored;
+    Ctx quiet = *cx;
+    err_clear(&ignored);
+    quiet.err = &ignored;
+    (void)!borrow_range(&quiet, c, false);
+}
+
+static Status next_borrowed_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+{
+    enum { OIDS_BETWEEN_ATTEMPTS = LENT_OIDS / 8 };
+    for (;;) {
+        mutex_lock(&c->oid_mutex);
+        const Status st = next_oid_locked(cx, c, out_oid);
+        const uint64_t left = c->oid_end - c->next_oid;
+        const bool is_low = c->spare_oids == 0 && left <= LENT_OIDS / 2 && left % OIDS_BETWEEN_ATTEMPTS == 0;
+        mutex_unlock(&c->oid_mutex);
+        if (st == ST_OK && is_low) {
+            borrow_ahead(cx, c);
+        }
+        if (st != ST_END) {
+            return st;
+        }
+        TRY(borrow_range(cx, c, true));
+    }
+}
+
 Status catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
 {
-    if (c->is_outside_home) { /* home may give the same OID to an object of all members */
-        return whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
+    if (c->group != GROUP_HOME) {
+        return c->borrow_oids != NULL && feature_is_active(c, FEATURE_PLACED_DATABASES)
+                   ? next_borrowed_oid(cx, c, out_oid)
+                   : whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
     }
     mutex_lock(&c->oid_mutex);
     const Status st = next_oid_locked(cx, c, out_oid);

@@ -16,6 +16,22 @@
  */
 STATUS catalog_retire_oid(Ctx *cx, CatView *v, Oid oid);
 
+/* ---- groups of a cluster ---- */
+
+/*
+ * The home group has the counter, and lends ranges of so many counts to the groups that own databases. So a database
+ * keeps its OIDs when it moves. A group forgets its ranges when its leader changes.
+ */
+enum { LENT_OIDS = 8192 };
+
+/* Reserves a range for another group, in a transaction of its own. The caller makes that durable before it answers. */
+STATUS catalog_lend_oids(Ctx *cx, Catalog *c, uint64_t *out_first);
+
+/* Gets a range from the home group. Unless it `waits`, it fails at once while that group has no leader. */
+typedef Status CatOidLender(void *arg, Ctx *cx, bool waits, uint64_t *out_first);
+/* Tells the catalog of another group how to borrow. Call it before the first OID is drawn. */
+void catalog_set_oid_lender(Catalog *c, CatOidLender *borrow, void *arg);
+
 /* ---- within the catalog ---- */
 
 enum { WINDOW_OIDS = 65536 };

@@ -4,8 +4,8 @@
 #include "catalog/objects/tablespace.h"
 
 #include "base/try.h"
-#include "catalog/define/template.h"
 #include "catalog/other_database.h"
+#include "catalog/shard/database_owner.h"
 
 Status catalog_tablespace_named(Ctx *cx, CatView *v, Str name, Oid *out_oid)
 {
@@ -56,10 +56,10 @@ static Status find_relations(void *search, Ctx *cx, CatView *v)
 
 Status catalog_tablespace_relations(Ctx *cx, CatView *v, Oid database, Oid tablespace, CatRowSet *out_rows)
 {
-    bool is_deferred = false;
+    bool is_absent = false;
     *out_rows = (CatRowSet){0};
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    if (is_deferred) {
+    TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+    if (is_absent) {
         return ST_OK;
     }
     const Status st = catalog_in_database(cx, v, database, find_relations, &(Search){cat_oid(tablespace), out_rows});

@@ -11,6 +11,7 @@
 #include "catalog/objects/search.h"
 #include "catalog/prepared.h"
 #include "catalog/read_set.h"
+#include "catalog/shard/groups.h"
 #include "catalog/shard/whole.h"
 #include "types/extensions/extension.h"
 #include "txn/give_up.h"
@@ -24,6 +25,7 @@ STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
     }
     c->budget = budget;
     c->vfs = vfs;
+    c->group = GROUP_HOME;
     cache_init(c);
     mutex_init(&c->databases_mutex, RANK_LEAF);
     mutex_init(&c->oid_mutex, RANK_CATALOG_CACHE);
@@ -63,6 +65,10 @@ void catalog_close(Catalog *c)
         database_free(c, (CatDatabase *)(uintptr_t)db);
     }
     u64map_done(&c->databases);
+    for (CatDatabase *old = c->replaced; old != NULL; old = c->replaced) {
+        c->replaced = old->next_replaced;
+        database_free(c, old);
+    }
     database_free(c, c->shared);
     c->shared = c->purge_db = NULL;
     c->ts = NULL;
@@ -243,12 +249,62 @@ static Status database_load(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
     return database_load_locale(cx, v, db);
 }
 
+/* A database of a user may have left the group and come back with new storage (shard/database_owner.h). */
+static bool is_current(const CatDatabase *db, uint64_t storage_drops)
+{
+    return db->oid < OID_FIRST_NORMAL || db->storage_drops >= storage_drops;
+}
+
+/* Enters a handle that has just been loaded, unless the known one has the same or newer storage. False: no memory. */
+static bool database_enter_locked(Catalog *c, CatDatabase *db)
+{
+    CatDatabase *known = database_known_locked(c, db->oid);
+    if (known != NULL && is_current(known, db->storage_drops)) {
+        return true;
+    }
+    if (known != NULL && known->tables[CAT_pg_class].storage.object.id.v == db->tables[CAT_pg_class].storage.object.id.v) {
+        known->storage_drops = db->storage_drops;
+        return true;
+    }
+    if (!u64map_put(&c->databases, db->oid, (uintptr_t)db)) {
+        return false;
+    }
+    if (known != NULL) {
+        known->next_replaced = c->replaced;
+        c->replaced = known;
+    }
+    return true;
+}
+
+/* Frees the replaced handles that nobody holds any more. */
+static void free_replaced(Catalog *c)
+{
+    for (;;) {
+        mutex_lock(&c->databases_mutex);
+        CatDatabase **at = &c->replaced;
+        while (*at != NULL && atomic_load(&(*at)->refs) > 0) {
+            at = &(*at)->next_replaced;
+        }
+        CatDatabase *unused = *at;
+        if (unused != NULL) {
+            *at = unused->next_replaced;
+        }
+        mutex_unlock(&c->databases_mutex);
+        if (unused == NULL) {
+            return;
+        }
+        database_free(c, unused);
+    }
+}
+
 /* `creator` is the view of the transaction that creates the database; NULL: that has committed. */
 static Status database_open(Ctx *cx, Catalog *c, CatView *creator, Oid oid, CatDatabase **out_db)
 {
+    const uint64_t storage_drops = atomic_load(&c->storage_drops);
     CatView v;
     mutex_lock(&c->databases_mutex);
-    *out_db = database_hold_locked(c, oid);
+    const CatDatabase *known = database_known_locked(c, oid);
+    *out_db = known != NULL && is_current(known, storage_drops) ? database_hold_locked(c, oid) : NULL;
     mutex_unlock(&c->databases_mutex);
     if (*out_db != NULL) {
         return ST_OK;
@@ -259,19 +315,19 @@ static Status database_open(Ctx *cx, Catalog *c, CatView *creator, Oid oid, CatD
         return ctx_nomem(cx, sizeof *db);
     }
     db->oid = oid;
+    db->storage_drops = storage_drops;
     Status st = creator != NULL ? database_load(cx, c, creator, db) : internal_begin(cx, c, 0, &v);
     if (st == ST_OK && creator == NULL) {
         st = internal_end(cx, &v, database_load(cx, c, &v, db));
     }
     mutex_lock(&c->databases_mutex);
-    uint64_t other;
-    bool first = !u64map_get(&c->databases, oid, &other);
-    if (st == ST_OK && first && !u64map_put(&c->databases, oid, (uintptr_t)db)) {
+    if (st == ST_OK && !database_enter_locked(c, db)) {
         st = ctx_nomem(cx, sizeof *db);
     }
     *out_db = st == ST_OK ? database_hold_locked(c, oid) : NULL;
     mutex_unlock(&c->databases_mutex);
     database_free(c, *out_db != db ? db : NULL);
+    free_replaced(c);
     return st;
 }
 

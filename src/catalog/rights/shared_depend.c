@@ -3,11 +3,11 @@
  */
 #include "base/sort.h"
 #include "base/try.h"
-#include "catalog/define/template.h"
 #include "catalog/find_rows.h"
 #include "catalog/objects/role_lock.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/shared_depend_int.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/features.h"
 
@@ -238,9 +238,9 @@ static Status visit_derived(void *search, Ctx *cx, CatView *v)
 
 static Status visit_derived_in(Ctx *cx, CatView *v, Oid database, Search *s)
 {
-    bool is_deferred = false;
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    const Status st = is_deferred ? ST_OK : catalog_in_database(cx, v, database, visit_derived, s);
+    bool is_absent = false;
+    TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+    const Status st = is_absent ? ST_OK : catalog_in_database(cx, v, database, visit_derived, s);
     if (st != ST_INVALID_CATALOG_NAME) {
         return st;
     }
@@ -253,9 +253,8 @@ Status shared_depend_each(Ctx *cx, CatView *v, Oid role, bool everywhere, Shared
     const HeapValue key[] = {cat_oid(cat_table_defs[CAT_pg_authid].oid), cat_oid(role)};
     Search s = {role, v->database, everywhere, visit, arg};
     Oid *databases = &s.database;
-    uint32_t n_databases = 1;
+    uint32_t n_databases = v->database != 0;
     bool is_complete;
-    ASSERT(v->database != 0);
     TRY(shared_depend_is_complete(cx, v, &is_complete));
     if (is_complete) {
         return cat_find_each(cx, v, pg_shdepend_reference_index, key, ARRAY_LEN(key), visit_stored, &s);

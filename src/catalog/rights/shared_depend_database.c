@@ -4,9 +4,9 @@
  */
 #include "base/rng.h"
 #include "base/try.h"
-#include "catalog/define/template.h"
 #include "catalog/find_rows.h"
 #include "catalog/rights/shared_depend_int.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/features.h"
 #include "storage/pool/damage.h"
@@ -176,9 +176,9 @@ static Status rebuild_in_transaction(Ctx *cx, Catalog *c, Oid database)
 /* A failure that concerns this database alone is logged, and clears *io_is_whole. */
 static Status rebuild_database(Ctx *cx, CatView *v, Oid database, bool *io_is_whole)
 {
-    bool is_deferred = false;
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    const Status st = is_deferred ? ST_OK : rebuild_in_transaction(cx, v->catalog, database);
+    bool is_absent = false;
+    TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+    const Status st = is_absent ? ST_OK : rebuild_in_transaction(cx, v->catalog, database);
     const bool is_dropped = st == ST_INVALID_CATALOG_NAME;
     if (!is_dropped && !status_is_damage(st)) {
         return st;

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/whole.h"
 
 /* ---- choices ---- */
 
@@ -71,7 +72,10 @@ Status tape_agree_text(Ctx *cx, CatView *v, Str *io_text)
 Status catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid)
 {
     Oid oid = 0;
-    TRY(tape_replays(v) ? ST_OK : catalog_new_oid(cx, v->catalog, &oid));
+    if (!tape_replays(v)) {
+        TRY(whole_require_owner(cx, v, "creating an object")); /* The members of a common database must agree. */
+        TRY(catalog_new_oid(cx, v->catalog, &oid));
+    }
     TRY(tape_agree(cx, v, &oid, sizeof oid));
     if (oid < OID_FIRST_NORMAL || oid >= OID_ENUM_FIRST) {
         return tape_diverged(cx);

@@ -408,3 +408,14 @@ Status placement_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel, const
     }
     return find_conversion(cx, v, rel->oid, row.tid, &placement->converted_at);
 }
+
+Status catalog_has_placed_tables(Ctx *cx, CatView *v, bool *out_has)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    CatRowSet tables, maps;
+    TRY(cat_find(cx, v, rdb_placement_relid_index, NULL, 0, &tables));
+    TRY(cat_find(cx, v, rdb_colocation_id_index, NULL, 0, &maps));
+    *out_has = tables.n + maps.n > 0;
+    arena_rewind(cx->arena, mark);
+    return ST_OK;
+}

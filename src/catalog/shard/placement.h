@@ -109,4 +109,7 @@ static inline const char *placement_kind_name(const CatRelation *rel)
     return rel->placement == NULL ? "table" : rel->placement->is_reference ? "reference table" : "distributed table";
 }
 
+/* Sets *out_has to whether the view's database has a distributed table, a reference table or a shard map. */
+STATUS catalog_has_placed_tables(Ctx *cx, CatView *v, bool *out_has);
+
 #endif

@@ -5,16 +5,17 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/features.h"
 
-void catalog_leave_home(Catalog *c)
+Status whole_require_owner(Ctx *cx, const CatView *v, const char *feature)
 {
-    c->is_outside_home = true;
+    return catalog_view_is_owner(v) ? ST_OK : whole_require_home(cx, v, feature);
 }
 
 Status whole_require_home(Ctx *cx, const CatView *v, const char *feature)
 {
-    if (!v->catalog->is_outside_home) {
+    if (v->catalog->group == GROUP_HOME) {
         return ST_OK;
     }
     return placement_refuse(cx,
@@ -41,7 +42,7 @@ Status whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const ch
 {
     bool is_spread = false;
     if (!cat_is_distributed(rel)) {
-        return rel->placement != NULL || cat_is_home_table(rel) ? whole_require_home(cx, v, feature) : ST_OK;
+        return rel->placement != NULL || cat_is_home_table(rel) ? whole_require_owner(cx, v, feature) : ST_OK;
     }
     TRY(has_had_other_members(cx, v, &is_spread));
     return is_spread
@@ -56,7 +57,7 @@ Status whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread)
     GroupList members = {0};
     CatColocation *colocations = NULL;
     uint32_t n = 0;
-    TRY(catalog_member_groups(cx, v, &members));
+    TRY(catalog_database_groups(cx, v, &members));
     TRY(members.n > 1 ? catalog_colocations(cx, v, &colocations, &n) : ST_OK);
     arena_rewind(cx->arena, mark);
     *out_is_spread = n > 0;
@@ -66,7 +67,7 @@ Status whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread)
 Status whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint)
 {
     bool is_spread = false;
-    TRY(whole_require_home(cx, v, feature));
+    TRY(whole_require_owner(cx, v, feature));
     TRY(whole_database_is_spread(cx, v, &is_spread));
     return is_spread ? placement_refuse(
                            cx, hint, "%s is not supported in a database with tables distributed over groups", feature)

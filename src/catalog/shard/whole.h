@@ -9,9 +9,9 @@
 
 #include "catalog/shard/placement.h"
 
-/* Marks the catalog as that of a group other than the home group. Call it before the catalog is opened. */
-void catalog_leave_home(Catalog *c);
-/* Fails unless this is the home group, which alone stores large objects, tokens and named keys. */
+/* Fails unless this group has the ordinary tables and large objects of the view's database (catalog_view_is_owner). */
+STATUS whole_require_owner(Ctx *cx, const CatView *v, const char *feature);
+/* Fails unless this is the home group, which alone stores tokens and named keys. */
 STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
 
 /*
@@ -19,7 +19,7 @@ STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
  * cluster has had a second member, because shards that moved back did not bring their events along.
  */
 STATUS whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const char *feature, const char *hint);
-/* Fails unless this is the home group and whole_database_is_spread is false. It is cheap while there is one member. */
+/* Fails unless whole_require_owner passes and whole_database_is_spread is false. It is cheap while there is one member. */
 STATUS whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint);
 /* Sets *out_is_spread to whether the database has distributed tables and the cluster has several members. */
 STATUS whole_database_is_spread(Ctx *cx, CatView *v, bool *out_is_spread);

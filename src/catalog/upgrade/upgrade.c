@@ -14,6 +14,7 @@
 #include "catalog/frozen_xid.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/trigger.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/defaults.h"
 #include "catalog/upgrade/upgrade_int.h"
@@ -227,7 +228,12 @@ static STATUS add_tables_to(Ctx *cx, CatView *v, Oid database)
 
 static Status add_tables_to_listed(void *arg, Ctx *cx, const CatRow *row)
 {
-    return add_tables_to(cx, arg, cat_get_oid(&row->values[pg_database_oid]));
+    const Oid database = cat_get_oid(&row->values[pg_database_oid]);
+    bool is_stored = true;
+    if (database >= OID_FIRST_NORMAL) { /* Another group may own it. */
+        TRY(catalog_database_is_stored(cx, arg, database, &is_stored));
+    }
+    return is_stored ? add_tables_to(cx, arg, database) : ST_OK;
 }
 
 static STATUS add_tables(Ctx *cx, CatView *v)
@@ -269,6 +275,10 @@ static STATUS reconcile(Ctx *cx, Catalog *c, int format, Oid database, const cha
     Reconciled counts = {0};
     ArenaMark mark = arena_mark(cx->arena);
     Status st = begin(cx, c, database, &v);
+    if (st == ST_INVALID_CATALOG_NAME) { /* Another group owns it. */
+        err_clear(cx->err);
+        return ST_OK;
+    }
     if (st == ST_OK) {
         st = internal_end(cx, &v, upgrade_database(cx, &v, format, &counts));
     }

@@ -170,6 +170,12 @@ STATUS groups_load(Ctx *cx, Groups *g, Engine *e, Lsn *out_gate);
  */
 const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSurvey *survey, bool gives_orders);
 
+/*
+ * Tells groups_steer whether groups may own databases. No group is vacated then, because the sessions of such a database
+ * have no other group to go to. They move with the lead instead.
+ */
+void groups_note_placed_databases(Groups *g, bool are_any);
+
 /* ---- for tools, on a node that does not run ---- */
 
 /* The callback of groups_each_replica. */

@@ -108,6 +108,7 @@ struct Groups {
     VEC(CatGroup) rows;
     uint64_t loaded_changes;
     LayoutPlan plan;
+    bool has_placed_databases;
 
     Mutex mutex;                             /* RANK_ENGINE; guards the rest */
     bool is_active;                          /* The cluster has or had further groups. Until then no status is sent. */

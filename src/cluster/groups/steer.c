@@ -101,7 +101,7 @@ static bool keeps_sessions(const Groups *g, const Roster *roster)
         is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE) &&
                     job->started_us <= due_us;
     }
-    return !is_asked && atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
+    return !is_asked && !g->has_placed_databases && atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
            server_setting(cluster_node_settings(g->home), SETTING_cluster_keep_sessions).i != 0;
 }
 
@@ -180,4 +180,9 @@ void steer_fill_links(ShardLinks *io_links)
     io_links->is_replicated = is_replicated;
     io_links->is_settled = is_settled;
     io_links->groups_changed = groups_changed;
+}
+
+void groups_note_placed_databases(Groups *g, bool are_any)
+{
+    g->has_placed_databases = are_any;
 }

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
+#include "distributed/move/partitioner.h"
 #include "session/replica/replica.h"
 #include "session/worker.h"
 
@@ -124,6 +125,7 @@ static Step plan_with_groups(Pass *pass, const Situation *s)
 {
     Groups *groups = pass->m->groups;
     Situation held = *s;
+    groups_note_placed_databases(groups, partitioner_has_placed_databases(atomic_load(&pass->m->engine)));
     const LayoutPlan *layout = groups_steer(groups, s->roster, s->survey, true);
     held.holds = &layout->holds;
     s->roster->vacancies = layout->vacancies;

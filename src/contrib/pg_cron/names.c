@@ -6,9 +6,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "catalog/define/template.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/role_rights.h"
+#include "catalog/shard/database_owner.h"
 #include "contrib/pg_cron/cron.h"
 #include "session/cluster/distribution.h"
 #include "session/services.h"
@@ -31,10 +31,10 @@ static Status look_for_extension(void *out_has, Ctx *cx, CatView *v)
 
 Status cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is)
 {
-    bool is_deferred = false;
+    bool is_absent = false;
     *out_is = false;
-    TRY(catalog_is_deferred(cx, v, database, &is_deferred));
-    const Status st = is_deferred ? ST_OK : catalog_in_database(cx, v, database, look_for_extension, out_is);
+    TRY(catalog_database_is_absent(cx, v, database, &is_absent));
+    const Status st = is_absent ? ST_OK : catalog_in_database(cx, v, database, look_for_extension, out_is);
     TRY(status_is_damage(st) || st == ST_INVALID_CATALOG_NAME ? ST_OK : st);
     err_clear(cx->err);
     return ST_OK;

@@ -127,7 +127,7 @@ static Status compact_everywhere(Ddl *d, Oid table, bool skips_locked)
     bool owns = false;
     TRY(lock_table(d, table, skips_locked, &rel));
     TRY(rel != NULL ? ddl_owns(d, rel->oid, rel->owner, &owns) : ST_OK);
-    if (owns && session_group(d->s) != GROUP_HOME) { /* only home can keep moves away, and draw OIDs */
+    if (owns && !session_owns_database(d->s)) { /* only home can keep moves away, and draw OIDs */
         return skip(d, rel, "the session is outside the home group");
     }
     if (!owns) {

@@ -289,9 +289,11 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
 /* The owner of the database has the schema public through pg_database_owner, and loses it with the database. */
 static Status owns_public(Ddl *d, Oid role, bool *out_owns)
 {
-    CatObject database, schema;
-    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &database));
-    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, OID_PUBLIC, &schema));
+    CatObject database = {0}, schema = {0};
+    if (d->v->database != 0) { /* A participant of a placed database's session has none. */
+        TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &database));
+        TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, OID_PUBLIC, &schema));
+    }
     *out_owns = database.owner == role && schema.oid != 0 && schema.owner == ROLE_DATABASE_OWNER;
     return ST_OK;
 }

@@ -6,10 +6,10 @@
 #include <stdio.h>
 
 #include "base/rng.h"
-#include "catalog/define/template.h"
 #include "catalog/other_database.h"
 #include "catalog/rights/named_key.h"
 #include "catalog/rights/shared_depend.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/role/handover.h"
 #include "ddl/role/role_int.h"
@@ -176,9 +176,9 @@ Status stand_in_release_name(Ddl *d, const CatObject *role, const char *new_name
     TRY(shared_depend_labelled(d->cx, d->v, str_from(role->name), &databases, &n_databases));
     for (uint32_t i = 0; i < n_databases; i++) {
         const Oid database = databases[i];
-        bool is_deferred = false;
-        TRY(catalog_is_deferred(d->cx, d->v, database, &is_deferred));
-        const Status st = is_deferred ? ST_OK : catalog_in_database(d->cx, d->v, database, relabel, &r);
+        bool is_absent = false;
+        TRY(catalog_database_is_absent(d->cx, d->v, database, &is_absent));
+        const Status st = is_absent ? ST_OK : catalog_in_database(d->cx, d->v, database, relabel, &r);
         TRY(st == ST_INVALID_CATALOG_NAME ? ST_OK : st); /* it has just been dropped */
         err_clear(d->cx->err);
     }

@@ -13,6 +13,7 @@
 #include "catalog/shard/rules.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/shard/new_database.h"
 #include "ddl/table/history.h"
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
@@ -370,6 +371,9 @@ Status ddl_convert_table(Session *s, const TableConversion *conversion)
     Conversion c = {.d = &d, .wish = conversion, .tables = {.budget = &s->budget}};
     u64map_init(&c.listed, &s->budget);
     Status st = ddl_begin(&d, s, (Str){0}, tag);
+    if (st == ST_OK && conversion->to != PLACE_IN_HOME) {
+        st = ddl_require_common_database(&d);
+    }
     st = st == ST_OK ? convert(&c) : st;
     VEC_DONE(&c.tables);
     u64map_done(&c.listed);

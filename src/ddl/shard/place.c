@@ -8,6 +8,7 @@
 #include "catalog/objects/foreign.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/rules.h"
+#include "ddl/shard/new_database.h"
 #include "distributed/events/events.h"
 #include "session/feed/capture.h"
 
@@ -80,6 +81,7 @@ static Status announce_shards(Ddl *d, Oid table)
 Status ddl_place(Ddl *d, Oid table, const CatColumn *key, uint32_t n_shards)
 {
     uint32_t colocation = 0;
+    TRY(ddl_require_common_database(d));
     TRY(key != NULL ? lock_publishing(d, false) : ST_OK);
     TRY(key != NULL ? announce_shards(d, table) : ST_OK);
     TRY(key != NULL ? catalog_join_colocation(d->cx, d->v, key->value_type.oid, n_shards, &colocation) : ST_OK);
@@ -132,7 +134,7 @@ Status ddl_place_new_table(Ddl *d, Oid table, const CatRelation *partitioned, co
 {
     const CatRelation *rel = NULL;
     const CatColumn *key = NULL;
-    uint8_t is_eager = setting_i64(d->s->settings, SETTING_debug_distribute) != 0;
+    uint8_t is_eager = setting_i64(d->s->settings, SETTING_debug_distribute) != 0 && !catalog_view_is_placed(d->v);
     Wish wish;
     TRY(read_wish(d, options, &wish));
     TRY(tape_agree(d->cx, d->v, &is_eager, sizeof is_eager));

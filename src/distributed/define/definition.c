@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/placement.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/events/events.h"
@@ -15,21 +16,28 @@
 
 /* ---- requests ---- */
 
-static Status call(Session *s, const GroupList *groups, unsigned flags, DefineHeader header, Str body, Str tape)
+Status definition_call(Session *s, const GroupList *groups, unsigned flags, const DefineRequest *request,
+                       CallAnswer *take, void *arg)
 {
     const Catalog *catalog = s->engine->catalog;
-    StrBuf request;
+    DefineHeader header = request->header;
+    StrBuf bytes;
     header.format = feature_is_active(catalog, FEATURE_DEFINED_FORMAT) ? (uint16_t)catalog_active_format(catalog) : 0;
     header.role = s->role;
-    header.body_bytes = (uint32_t)body.len;
-    strbuf_init(&request, &s->budget);
-    strbuf_append(&request, &header, sizeof header);
-    strbuf_append(&request, body.p, body.len);
-    strbuf_append(&request, tape.p, tape.len);
-    const Status st = request.failed ? ctx_nomem(&s->cx, request.len)
-                                     : remote_call(s, groups, CALL_DEFINE, flags, strbuf_str(&request), NULL, NULL);
-    strbuf_done(&request);
+    header.body_bytes = (uint32_t)request->body.len;
+    strbuf_init(&bytes, &s->budget);
+    strbuf_append(&bytes, &header, sizeof header);
+    strbuf_append(&bytes, request->body.p, request->body.len);
+    strbuf_append(&bytes, request->tape.p, request->tape.len);
+    const Status st = bytes.failed ? ctx_nomem(&s->cx, bytes.len)
+                                   : remote_call(s, groups, CALL_DEFINE, flags, strbuf_str(&bytes), take, arg);
+    strbuf_done(&bytes);
     return st;
+}
+
+static Status call(Session *s, const GroupList *groups, unsigned flags, DefineHeader header, Str body, Str tape)
+{
+    return definition_call(s, groups, flags, &(DefineRequest){header, body, tape}, NULL, NULL);
 }
 
 static Str bytes_of(const uint32_t *args, uint32_t n_args)
@@ -182,7 +190,7 @@ Status definition_begin(Session *s, const char *name, const AstNode *tree, Str t
 {
     *out_definition = (Definition){.session = s, .outer = s->view.oid_tape, .tree = tree, .text = text};
     s->view.oid_tape = NULL;
-    if (tree != NULL && tree->tag == AST_VACUUM_STMT) {
+    if ((tree != NULL && tree->tag == AST_VACUUM_STMT) || catalog_view_is_placed(&s->view)) {
         return ST_OK;
     }
     if (s->engine->links == NULL) {
@@ -249,7 +257,7 @@ Status definition_lock_table(Session *s, const CatRelation *rel, LockMode mode, 
     GroupList groups = {0};
     TRY(cat_is_distributed(rel) ? shards_lock_all(s, rel) : ST_OK); /* A dump relies on that. */
     if (s->engine->links == NULL || mode <= LOCK_ROW_EXCLUSIVE || rel->oid < OID_FIRST_NORMAL ||
-        rel->persistence == 't' || (rel->placement == NULL && session_group(s) == GROUP_HOME)) {
+        rel->persistence == 't' || (rel->placement == NULL && session_owns_database(s))) {
         return ST_OK;
     }
     TRY(catalog_member_groups(&s->cx, &s->view, &groups));

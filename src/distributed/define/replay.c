@@ -6,6 +6,7 @@
  */
 #include "catalog/shard/groups.h"
 #include "catalog/upgrade/upgrade.h"
+#include "distributed/define/shared_objects.h"
 #include "session/cluster/distribution.h"
 #include "session/replica/replica_int.h"
 #include "distributed/define/request.h"
@@ -26,7 +27,8 @@ static Status run_statement(Session *s, Statement *statement)
 {
     const CommandDef *command = statement != NULL ? s->engine->commands[statement->tree->tag] : NULL;
     if (command == NULL || (command->flags & COMMAND_DEFINES) == 0 || command->run == NULL ||
-        statement->tree->tag == AST_SELECT_STMT || tree_creates_table_as(statement->tree)) {
+        statement->tree->tag == AST_SELECT_STMT || tree_creates_table_as(statement->tree) ||
+        (s->view.database == 0 && definition_scope(statement->tree) == DEFINES_IN_DATABASE)) {
         return malformed(s);
     }
     Portal portal = {.session = s, .kind = PORTAL_COMMAND, .statement = statement};
@@ -71,6 +73,26 @@ static Status run_with_tape(Session *s, Replay *replay, Str recorded)
     return tape.left.len == 0 && tape.digest == replay->header.digest ? ST_OK : tape_diverged(&s->cx);
 }
 
+static Status define_by_text(Session *s, void *replay)
+{
+    return command_define_with(s, run_text, replay);
+}
+
+static Status run_and_record(Session *s, Replay *replay, StrBuf *answer)
+{
+    TRY(session_prepare(s));
+    return definition_record(s, define_by_text, replay, answer);
+}
+
+/* A session of a placed database has participants without a database, and sends them only texts. */
+static bool is_well_formed(const Session *s, const DefineHeader *header)
+{
+    if (s->view.database == 0) {
+        return header->kind == DEFINE_TEXT || header->kind == DEFINE_RECORD;
+    }
+    return header->kind >= DEFINE_TEXT && header->kind <= DEFINE_LOCK;
+}
+
 static Status lock_table(Session *s, Str body)
 {
     DefineLock lock;
@@ -110,15 +132,13 @@ Status definition_serve(Session *s, Str request, StrBuf *answer)
 {
     Replay replay;
     Frame *frame = NULL;
-    (void)answer;
     if (request.len < sizeof replay.header) {
         return malformed(s);
     }
     memcpy(&replay.header, request.p, sizeof replay.header);
     const DefineHeader *header = &replay.header;
     const size_t left = request.len - sizeof *header;
-    if (header->body_bytes > left || header->kind < DEFINE_TEXT || header->kind > DEFINE_LOCK || header->role == 0 ||
-        s->view.database == 0) {
+    if (header->body_bytes > left || header->role == 0 || !is_well_formed(s, header)) {
         return malformed(s);
     }
     replay.body = (Str){request.p + sizeof *header, header->body_bytes};
@@ -128,5 +148,6 @@ Status definition_serve(Session *s, Str request, StrBuf *answer)
         return lock_table(s, replay.body);
     }
     TRY(frame_push(s, &(FrameOptions){.role = header->role, .becomes_user = true}, &frame));
-    return frame_pop(frame, run_with_tape(s, &replay, (Str){replay.body.p + replay.body.len, left - replay.body.len}));
+    const Str tape = {replay.body.p + replay.body.len, left - replay.body.len};
+    return frame_pop(frame, header->kind == DEFINE_RECORD ? run_and_record(s, &replay, answer) : run_with_tape(s, &replay, tape));
 }

@@ -1,5 +1,5 @@
 /*
- * distributed/define/request.h: the bytes of CALL_DEFINE: a DefineHeader, the body, and the tape. The answer is empty. Private.
+ * distributed/define/request.h: the bytes of CALL_DEFINE: a DefineHeader, the body, and the tape. Only DEFINE_RECORD has an answer. Private.
  */
 #ifndef RDB_DISTRIBUTED_DEFINE_REQUEST_H
 #define RDB_DISTRIBUTED_DEFINE_REQUEST_H
@@ -11,6 +11,7 @@ typedef enum DefineKind {
     DEFINE_TEXT = 1, /* the body is one statement */
     DEFINE_STEP = 2, /* the body is the step's arguments, each a u32 */
     DEFINE_LOCK = 3, /* the body is a DefineLock */
+    DEFINE_RECORD = 4, /* the body is one statement, which the group runs without a tape (shared_objects.h) */
 } DefineKind;
 
 typedef struct DefineHeader {
@@ -31,5 +32,14 @@ typedef struct DefineLock {
     uint32_t mode;
     uint32_t is_nowait;
 } DefineLock;
+
+typedef struct DefineRequest {
+    DefineHeader header; /* definition_call fills in the format, the role and the length */
+    Str body, tape;
+} DefineRequest;
+
+/* Sends the request to the groups, as remote_call does. */
+STATUS definition_call(Session *s, const GroupList *groups, unsigned flags, const DefineRequest *request,
+                       CallAnswer *take, void *arg);
 
 #endif

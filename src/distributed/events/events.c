@@ -4,6 +4,7 @@
 #include "distributed/events/events.h"
 
 #include "base/testing/planted.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/link/link_int.h"
@@ -66,7 +67,7 @@ static Status call_members(Session *s, EventsRequest kind, const Oid *tables, ui
 {
     GroupList members;
     StrBuf request;
-    TRY(catalog_member_groups(&s->cx, &s->view, &members));
+    TRY(catalog_database_groups(&s->cx, &s->view, &members));
     strbuf_init(&request, &s->budget);
     wire_put_u8(&request, kind);
     for (uint32_t i = 0; i < n_tables; i++) {

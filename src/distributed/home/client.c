@@ -18,7 +18,7 @@ static HomeClient *client_of(const Session *s)
 Status home_admit(Session *s, const char *feature)
 {
     Coordinator *co = NULL;
-    ASSERT(session_group(s) != GROUP_HOME && !session_is_participant(s));
+    ASSERT(!session_owns_database(s) && !session_is_participant(s));
     if (!feature_is_active(s->engine->catalog, FEATURE_HOME_CALLS)) {
         return whole_require_home(&s->cx, &s->view, feature);
     }
@@ -122,7 +122,7 @@ Status home_advisory(void *session, Ctx *cx, const AdvisoryRequest *q, bool *out
 {
     Session *s = session;
     TRY(participant_refuse(s, "use an advisory lock"));
-    if (session_group(s) == GROUP_HOME || (q->action >= ADVISORY_UNLOCK && client_of(s) == NULL)) {
+    if (session_owns_database(s) || (q->action >= ADVISORY_UNLOCK && client_of(s) == NULL)) {
         return sysinfo_advisory_here(cx, txn_lock_owner(s->txn), q, out_is_done);
     }
     TRY(home_admit(s, "an advisory lock"));

@@ -5,6 +5,7 @@
 #include "distributed/backup/backup.h"
 #include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
+#include "distributed/databases/databases.h"
 #include "distributed/define/definition.h"
 #include "distributed/events/events.h"
 #include "distributed/home/home.h"
@@ -39,6 +40,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_SAMPLE] = samples_serve,
     [CALL_EVENTS] = events_serve,
     [CALL_FOLLOWER] = follower_serve,
+    [CALL_DATABASES] = databases_serve,
 };
 
 CallHandler *call_handler(unsigned kind)

@@ -5,6 +5,7 @@
  * owner, so runs, cursors and calls share a channel without knowing of each other.
  */
 #include "base/minmax.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/home/home.h"
 #include "distributed/link/link_int.h"
@@ -418,6 +419,12 @@ Status link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Channel
                                       "this server runs outside of its cluster");
 }
 
+/* No other group has a placed database, so its sessions reach only the shared catalogs there. */
+static Oid database_for_participants(const Session *s)
+{
+    return catalog_view_is_placed(&s->view) ? 0 : s->view.database;
+}
+
 static Status dial(Request *r, int64_t patience_us)
 {
     Link *link = r->link;
@@ -433,7 +440,8 @@ static Status dial(Request *r, int64_t patience_us)
     TRY(st);
     os_random_bytes(&link->id, sizeof link->id);
     link->id = link->id >> 1 | 1;
-    link_put_hello(&link->steps, link->id, session_group(s), s->pid, s->view.database);
+    link->database = database_for_participants(s);
+    link_put_hello(&link->steps, link->id, session_group(s), s->pid, link->database);
     return ST_OK;
 }
 
@@ -442,7 +450,8 @@ Status link_ready(Request *r, int64_t patience_us)
     Link *link = r->link;
     ASSERT(r->state != REQUEST_UNDERWAY);
     TRY(link_drain(link));
-    if (link->channel != NULL && !link->is_used && link->channel->ops->is_broken(link->channel)) {
+    if (link->channel != NULL && !link->is_used &&
+        (link->channel->ops->is_broken(link->channel) || link->database != database_for_participants(link->session))) {
         hang_up(link);
     }
     if (link->is_lost) {

@@ -60,6 +60,7 @@ struct Link {
     /* Of the channel: */
     Channel *channel;    /* NULL = none */
     uint64_t id;         /* by which a cancel request finds the participant */
+    Oid database;        /* of the participant */
     uint64_t n_requests; /* 0: the participant has not been greeted */
     uint64_t settings_serial, temporaries_digest, shown;
     uint64_t definitions; /* ITEM_DEFINITIONS when this engine last confirmed its lead for it; 0 = never */

@@ -1,6 +1,7 @@
 /*
  * distributed/link/partial_read.c: see distributed/partial_read.h.
  */
+#include "catalog/shard/database_owner.h"
 #include "distributed/partial_read.h"
 
 #include "base/testing/planted.h"
@@ -111,7 +112,7 @@ static Status import_elsewhere(Session *s, const PartialRead *read, bool *out_is
     GroupList members;
     Link *link = NULL;
     txn_statement(s->txn);
-    TRY(catalog_member_groups(&s->cx, &s->view, &members));
+    TRY(catalog_database_groups(&s->cx, &s->view, &members));
     if (s->engine->links != NULL && group_list_has(&members, read->group)) {
         TRY(snapshot_import_into(s, &group, &group));
         TRY(link_get(s, read->group, &link));

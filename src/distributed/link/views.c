@@ -7,6 +7,7 @@
  */
 #include "base/minmax.h"
 #include "base/testing/planted.h"
+#include "catalog/shard/database_owner.h"
 #include "distributed/link/aligned.h"
 #include "distributed/link/follower.h"
 #include "plan/shard/split.h"
@@ -181,7 +182,7 @@ static Status find_reachable(Session *s, GroupList *out_groups)
     if (s->engine->links == NULL || session_is_participant(s)) {
         return ST_OK;
     }
-    TRY(catalog_member_groups(&s->cx, &s->view, out_groups));
+    TRY(catalog_database_groups(&s->cx, &s->view, out_groups));
     group_list_remove(out_groups, session_group(s));
     return out_groups->n > 0 && engine_follows(s->engine) ? follower_limit_groups(s, out_groups) : ST_OK;
 }

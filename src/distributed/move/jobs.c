@@ -111,7 +111,8 @@ Status partitioner_is_due(Ctx *cx, Engine *e, const Roster *roster, bool *out_is
     if (e->partitioner != NULL) {
         TRY(layout_load(cx, e, &layout));
         const uint32_t n_nodes = count_nodes(e, roster, &layout);
-        *out_is_due = (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE;
+        *out_is_due = (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE ||
+                      policy_convert(&layout, 0).kind != TASK_NONE;
     }
     return ST_OK;
 }

@@ -2,12 +2,14 @@
  * distributed/move/layout.c: reading the groups, and the shard maps of all databases.
  */
 #include "base/try.h"
+#include "catalog/shard/seed/seed.h"
+#include "distributed/databases/databases.h"
 #include "session/engine/engine_int.h"
 #include "distributed/move/policy.h"
 
 typedef struct Loading {
     Engine *engine;
-    VEC(Oid) databases;
+    LayoutDatabase *reading;
     VEC(LayoutMap) maps;
     ShardLayout layout;
 } Loading;
@@ -32,6 +34,9 @@ static Status read_maps(Ctx *cx, CatView *v, Loading *l)
 {
     CatColocation *colocations = NULL;
     uint32_t n = 0;
+    bool has_placed_tables = false;
+    TRY(catalog_has_placed_tables(cx, v, &has_placed_tables));
+    l->reading->must_stay_common |= has_placed_tables;
     TRY(catalog_colocations(cx, v, &colocations, &n));
     for (uint32_t i = 0; i < n; i++) {
         const LayoutMap map = {v->database, colocations[i]};
@@ -58,10 +63,27 @@ static Status read_database(Ctx *cx, CatView *shared, Loading *l, Oid database)
     return st;
 }
 
-static Status note_database(void *arg, Ctx *cx, const CatRow *row)
+/* A placed database has no shard map. */
+static Status read_databases(Ctx *cx, CatView *shared, Loading *l)
 {
-    Loading *l = arg;
-    return VEC_PUSH(&l->databases, cat_get_oid(&row->values[pg_database_oid])) ? ST_OK : ctx_nomem(cx, sizeof(Oid));
+    Oid *oids = NULL;
+    uint32_t n = 0;
+    TRY(catalog_database_oids(cx, shared, &oids, &n));
+    LayoutDatabase *databases = ARENA_ARRAY(cx->arena, LayoutDatabase, n + 1U);
+    if (databases == NULL) {
+        return ctx_nomem(cx, n * sizeof *databases);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        l->reading = &databases[i];
+        databases[i].must_stay_common = oids[i] < OID_FIRST_NORMAL;
+        TRY(catalog_database_owner(cx, shared, oids[i], &databases[i].row));
+        if (databases[i].row.owner == OWNER_NONE) {
+            TRY(read_database(cx, shared, l, oids[i]));
+        }
+    }
+    l->layout.databases = databases;
+    l->layout.n_databases = n;
+    return ST_OK;
 }
 
 static Status read_all(Ctx *cx, CatView *shared, Loading *l)
@@ -69,10 +91,8 @@ static Status read_all(Ctx *cx, CatView *shared, Loading *l)
     CatGroup *groups = NULL;
     TRY(catalog_groups(cx, shared, &groups, &l->layout.n_groups));
     l->layout.groups = groups;
-    TRY(cat_scan(cx, shared, CAT_pg_database, note_database, l));
-    for (size_t i = 0; i < l->databases.n; i++) {
-        TRY(read_database(cx, shared, l, l->databases.v[i]));
-    }
+    l->layout.is_spreading = databases_are_spread(l->engine);
+    TRY(read_databases(cx, shared, l));
     LayoutMap *maps = ARENA_ARRAY(cx->arena, LayoutMap, l->maps.n + 1);
     if (maps == NULL) {
         return ctx_nomem(cx, l->maps.n * sizeof *maps);
@@ -87,9 +107,8 @@ static Status read_all(Ctx *cx, CatView *shared, Loading *l)
 
 Status layout_load(Ctx *cx, Engine *e, ShardLayout *out_layout)
 {
-    Loading l = {.engine = e, .databases = {.budget = cx->budget}, .maps = {.budget = cx->budget}};
+    Loading l = {.engine = e, .maps = {.budget = cx->budget}};
     const Status st = look(cx, &l, 0, read_all);
-    VEC_DONE(&l.databases);
     VEC_DONE(&l.maps);
     if (st == ST_OK) {
         *out_layout = l.layout;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/observe/metrics_text.h"
+#include "distributed/databases/databases.h"
 #include "distributed/seed.h"
 #include "session/audit/audit.h"
 #include "distributed/move/partitioner_int.h"
@@ -129,7 +130,12 @@ static void publish_layout(Partitioner *p, const ShardLayout *layout)
         n_members += layout->groups[i].state == GROUP_ACTIVE || layout->groups[i].state == GROUP_DRAINING;
     }
     archiver_set_is_one_of_several(store_archiver(engine_store(p->engine)), n_members > 1);
-    atomic_store(&p->has_shards, layout->n_maps > 0);
+    atomic_store(&p->has_shards, layout->n_maps > 0 || layout->is_spreading);
+    bool has_placed = layout->is_spreading;
+    for (uint32_t i = 0; i < layout->n_databases; i++) {
+        has_placed |= layout->databases[i].row.owner > GROUP_HOME;
+    }
+    atomic_store(&p->has_placed_databases, has_placed);
     mutex_lock(&p->mutex);
     p->counts.groups = n_members;
     mutex_unlock(&p->mutex);
@@ -149,6 +155,11 @@ ShardMove partitioner_move(Engine *e)
 bool partitioner_has_shards(Engine *e)
 {
     return e->partitioner != NULL && atomic_load(&e->partitioner->has_shards);
+}
+
+bool partitioner_has_placed_databases(Engine *e)
+{
+    return e->partitioner != NULL && atomic_load(&e->partitioner->has_placed_databases);
 }
 
 void partitioner_write_metrics(Engine *e, StrBuf *out)
@@ -182,6 +193,10 @@ static PartitionTask choose_task(Partitioner *p, const ShardLayout *layout, cons
     p->shards_left = p->is_rebalancing ? policy_shards_left(layout, nodes->n) : 0;
     for (const RosterJob *job = roster->jobs; job < roster->jobs + roster->job_count; job++) {
         p->shards_left += !p->is_rebalancing && job->kind == JOB_MOVE && job->state == JOB_RUNNING;
+    }
+    const PartitionTask conversion = conversions_next(p, layout); /* first, so that no group is seeded for nothing */
+    if (conversion.kind != TASK_NONE) {
+        return conversion;
     }
     const PartitionTask task = p->is_rebalancing ? policy_rebalance(layout, nodes, p->shards_max)
                                                  : policy_ordered_move(layout, roster, p->shards_max);
@@ -226,6 +241,8 @@ static Status do_task(Partitioner *p, const PartitionTask *task, const Roster *r
         jobs_report(p, "waiting for %s", task->reason);
     } else if (task->kind == TASK_MOVE || task->kind == TASK_TIDY) {
         TRY(move_shards(p, task));
+    } else if (task->kind == TASK_CONVERT) {
+        TRY(conversions_run(p, task));
     } else if (task->kind != TASK_NONE) {
         TRY(partitioner_change_group(p, task, roster, &waits));
     }
@@ -245,7 +262,8 @@ static Status make_pass(Partitioner *p, int64_t *out_pause_us)
     TRY(engine_state(e, &p->error));
     e->links->nodes(e->links->arg, &nodes);
     TRY(jobs_read(p, &roster));
-    if (definitions == p->definitions && nodes.n == p->n_nodes && !jobs_need_partitioner(roster)) {
+    if (definitions == p->definitions && nodes.n == p->n_nodes && databases_are_spread(e) == p->is_spreading &&
+        !jobs_need_partitioner(roster)) {
         return ST_OK;
     }
     p->definitions = 0;
@@ -261,8 +279,9 @@ static Status make_pass(Partitioner *p, int64_t *out_pause_us)
     TRY(jobs_settle(p, &layout, &nodes, &roster));
     const PartitionTask task = choose_task(p, &layout, &nodes, roster);
     TRY(do_task(p, &task, roster, out_pause_us));
-    if (task.kind == TASK_NONE && !jobs_need_partitioner(roster)) {
+    if (task.kind == TASK_NONE && !jobs_need_partitioner(roster) && policy_convert(&layout, 0).kind == TASK_NONE) {
         p->definitions = definitions;
+        p->is_spreading = layout.is_spreading;
         p->n_nodes = nodes.n;
         p->shards_max = SHARDS_MAX;
         *out_pause_us = IDLE_US;

@@ -28,8 +28,11 @@ void partitioner_wake(Engine *e);
 /* Ends the partition manager's session if it is in this database, to which a statement needs exclusive access. */
 void partitioner_leave(Engine *e, Oid database);
 
-/* Returns whether any database had a distributed table when the partition manager last looked. */
+/* Returns whether the manager's last pass found work to give to a new node: distributed tables, or databases to spread. */
 bool partitioner_has_shards(Engine *e);
+
+/* Returns whether, as of the manager's last pass, a group other than the home group owns a database or may get one. */
+bool partitioner_has_placed_databases(Engine *e);
 
 /* The move that is under way. */
 typedef struct ShardMove {

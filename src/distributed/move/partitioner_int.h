@@ -15,12 +15,19 @@ typedef struct PartitionCounts {
     int64_t stalled_since_us;         /* monotonic; 0 = it makes progress, or has nothing to do */
 } PartitionCounts;
 
+/* How far the present round of conversions has come. */
+typedef struct Conversions {
+    Oid last_database; /* 0 = the round has not begun */
+    bool has_failed;
+    int64_t patience_us, rests_until_us;
+} Conversions;
+
 /* `mutex` (RANK_LEAF) guards the fields from `pid` to `counts`. Those behind them are the thread's. */
 typedef struct Partitioner {
     Engine *engine;
     OsThread *thread;
     _Atomic uint32_t intr, wakes;
-    _Atomic bool has_shards;
+    _Atomic bool has_shards, has_placed_databases;
 
     Mutex mutex;
     int32_t pid; /* of its session; 0 = none */
@@ -33,6 +40,8 @@ typedef struct Partitioner {
     Arena arena;
     uint64_t definitions; /* Engine.definitions when a pass last found nothing to do; likewise `n_nodes` */
     uint32_t n_nodes;
+    bool is_spreading;
+    Conversions conversions;
     bool is_rebalancing;   /* the task is one of the rebalancing */
     uint32_t shards_max;   /* of one move */
     uint32_t shards_left;  /* of the rebalancing, with those of the task */
@@ -64,6 +73,14 @@ PartitionWork partitioner_move_shards;
 
 /* Carries out a TASK_PUT, TASK_SEED or TASK_RETIRE. *out_waits is true if the group cannot be seeded yet. */
 STATUS partitioner_change_group(Partitioner *p, const PartitionTask *task, const Roster *roster, bool *out_waits);
+
+/* ---- conversions.c ---- */
+
+/* Returns the TASK_CONVERT whose turn it is, or TASK_NONE if there is none or the other tasks go first. */
+PartitionTask conversions_next(Partitioner *p, const ShardLayout *layout);
+
+/* Carries out a TASK_CONVERT. It fails only if the manager is being stopped. */
+STATUS conversions_run(Partitioner *p, const PartitionTask *task);
 
 /* ---- jobs.c ---- */
 

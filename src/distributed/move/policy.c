@@ -47,6 +47,9 @@ bool layout_uses(const ShardLayout *layout, GroupId group)
         const CatColocation *c = &layout->maps[i].colocation;
         uses |= group_list_has(&c->groups, group) || group_list_has(&c->with_strays, group);
     }
+    for (uint32_t i = 0; i < layout->n_databases; i++) {
+        uses |= layout->databases[i].row.owner == group || layout->databases[i].row.copy_group == group;
+    }
     return uses;
 }
 
@@ -62,10 +65,10 @@ const LayoutMap *layout_map_of(const ShardLayout *layout, Oid database, uint32_t
 
 /* ---- groups ---- */
 
-/* Without distributed tables no group is added, but those that exist stay. */
+/* Without distributed tables or cluster_spread_databases no group is added, but those that exist stay. */
 static uint32_t groups_wanted(const ShardLayout *layout, uint32_t n_nodes)
 {
-    const uint32_t most = layout->n_maps > 0 ? GROUPS_MAX : groups_in(layout, GROUP_ACTIVE).n;
+    const uint32_t most = layout->n_maps > 0 || layout->is_spreading ? GROUPS_MAX : groups_in(layout, GROUP_ACTIVE).n;
     ASSERT(n_nodes > 0);
     return MIN(n_nodes, most);
 }
@@ -212,6 +215,18 @@ PartitionTask policy_tidy(const ShardLayout *layout)
     return (PartitionTask){.kind = TASK_NONE};
 }
 
+PartitionTask policy_convert(const ShardLayout *layout, Oid after)
+{
+    for (const LayoutDatabase *d = layout->databases; d < layout->databases + layout->n_databases; d++) {
+        const bool is_due = layout->is_spreading ? d->row.owner == OWNER_NONE && !d->must_stay_common
+                                                 : d->row.owner == GROUP_HOME && d->row.copy_group == 0;
+        if (is_due && d->row.database > after) {
+            return (PartitionTask){.kind = TASK_CONVERT, .database = d};
+        }
+    }
+    return (PartitionTask){.kind = TASK_NONE};
+}
+
 PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *nodes, uint32_t shards_max)
 {
     const GroupList active = groups_in(layout, GROUP_ACTIVE), draining = groups_in(layout, GROUP_DRAINING);
@@ -220,6 +235,9 @@ PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *node
         task = even_out(&layout->maps[i], &active, shards_max);
     }
     task = task.kind == TASK_NONE ? policy_tidy(layout) : task;
+    if (task.kind == TASK_NONE && draining.n > 0 && layout_uses(layout, draining.v[0])) {
+        return wait_for("the databases of a group that must go to leave it");
+    }
     if (task.kind == TASK_NONE && draining.n > 0) {
         task = change_state(layout, draining.v[0], GROUP_RETIRED);
         task.kind = TASK_RETIRE;

@@ -5,6 +5,7 @@
 #ifndef RDB_DISTRIBUTED_MOVE_POLICY_H
 #define RDB_DISTRIBUTED_MOVE_POLICY_H
 
+#include "catalog/shard/database_owner.h"
 #include "distributed/roster/roster.h"
 #include "distributed/move/rows.h"
 
@@ -14,11 +15,19 @@ typedef struct LayoutMap {
     CatColocation colocation;
 } LayoutMap;
 
+typedef struct LayoutDatabase {
+    CatDatabaseOwner row;
+    bool must_stay_common; /* it is template1 or postgres, or has distributed or reference tables */
+} LayoutDatabase;
+
 typedef struct ShardLayout {
     const CatGroup *groups; /* by id; without home */
     uint32_t n_groups;
     const LayoutMap *maps;
     uint32_t n_maps;
+    const LayoutDatabase *databases; /* by OID */
+    uint32_t n_databases;
+    bool is_spreading; /* databases_are_spread */
     bool is_partial; /* it lacks a database that is being dropped or renamed */
 } ShardLayout;
 
@@ -33,6 +42,7 @@ typedef enum TaskKind {
     TASK_RETIRE, /* `group` is drained */
     TASK_MOVE,   /* `shards` of `map` go from `from` to `to` */
     TASK_TIDY,   /* `map` has strays */
+    TASK_CONVERT, /* `database` becomes placed if it is common, and otherwise common */
 } TaskKind;
 
 typedef struct PartitionTask {
@@ -40,6 +50,7 @@ typedef struct PartitionTask {
     const char *reason;
     CatGroup group;
     const LayoutMap *map;
+    const LayoutDatabase *database;
     ShardSet shards;
     uint32_t n_shards;
     GroupId from, to;
@@ -50,6 +61,9 @@ bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes);
 
 /* Returns a TASK_TIDY for the first map in which a group has strays, or else TASK_NONE. */
 PartitionTask policy_tidy(const ShardLayout *layout);
+
+/* Returns a TASK_CONVERT for the first database after this OID that is not as the setting wants it, or TASK_NONE. */
+PartitionTask policy_convert(const ShardLayout *layout, Oid after);
 
 /* Returns the next task of a rebalancing, or TASK_NONE at its end. A move has at most `shards_max` shards. */
 PartitionTask policy_rebalance(const ShardLayout *layout, const ShardNodes *nodes, uint32_t shards_max);
@@ -69,7 +83,7 @@ const LayoutMap *layout_map_of(const ShardLayout *layout, Oid database, uint32_t
 /* Returns whether the group is ACTIVE. */
 bool layout_is_active(const ShardLayout *layout, GroupId group);
 
-/* Returns whether the group owns a shard or has strays, in any map. */
+/* Returns whether the group owns a shard or a database, or has strays or a hidden copy. */
 bool layout_uses(const ShardLayout *layout, GroupId group);
 
 #endif

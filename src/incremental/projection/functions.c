@@ -160,7 +160,7 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
 static Status wait_one(Session *s, Oid view)
 {
     CatRelation *rel = NULL;
-    TRY(whole_require_home(&s->cx, &s->view, "rustdb_wait"));
+    TRY(whole_require_owner(&s->cx, &s->view, "rustdb_wait"));
     Status st = catalog_relation(&s->cx, &s->view, view, &rel);
     if (st == ST_UNDEFINED_TABLE) {
         return err_set(&s->error, st, "relation with OID %u does not exist", view);

@@ -6,7 +6,7 @@
 #include <limits.h>
 
 #include "base/minmax.h"
-#include "catalog/define/template.h"
+#include "catalog/shard/database_owner.h"
 #include "session/stats/metrics.h"
 #include "storage/pool/damage.h"
 
@@ -333,9 +333,9 @@ static Status note_databases(void *arg, Ctx *cx, CatView *v)
     TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &databases));
     for (uint32_t i = 0; i < databases.n; i++) {
         const Oid oid = cat_get_oid(&databases.rows[i].values[pg_database_oid]);
-        bool is_deferred = false;
-        Status st = catalog_is_deferred(cx, v, oid, &is_deferred);
-        if (st == ST_OK && !is_deferred) {
+        bool is_absent = false;
+        Status st = catalog_database_is_absent(cx, v, oid, &is_absent);
+        if (st == ST_OK && !is_absent) {
             st = note_database(cx, e, oid, oid, TXN_NONE);
         }
         TRY(status_is_damage(st) ? ST_OK : st);

@@ -411,7 +411,8 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
     ClusterTarget target = {0};
     Error why;
     err_clear(&why);
-    const bool is_chosen = ops->choose(ops->arg, order->client->route, order->group, order->is_sticky, &target);
+    const bool is_chosen = ops->choose(ops->arg, order->client->route, order->group, order->is_sticky, &target) &&
+                           (!order->needs_group || target.group == order->group);
     if (is_chosen && reach(c, target, order, &why) == ST_OK) {
         return ST_OK;
     }
@@ -424,7 +425,9 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         return ST_WOULD_BLOCK;
     }
     if (!is_chosen) {
-        const Status st = err_set(err, ST_CANNOT_CONNECT_NOW, "the cluster has no leader that this node can reach");
+        const Status st = order->needs_group && order->group != 0
+                              ? err_set(err, ST_CANNOT_CONNECT_NOW, "group %u, which has the database, has no leader that this node can reach", order->group)
+                              : err_set(err, ST_CANNOT_CONNECT_NOW, "the cluster has no leader that this node can reach");
         err_detail(err, "A leader needs a majority of the voting nodes.");
         return st;
     }

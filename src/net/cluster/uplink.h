@@ -37,6 +37,7 @@ typedef struct UplinkOrder {
     const RelayedClient *client;
     uint32_t group;   /* see ServerCluster.choose */
     bool is_sticky;   /* likewise */
+    bool needs_group; /* no other group may stand in for `group` */
     Str opening;      /* see HandedClient; without one the client's socket stays with this server */
     UplinkReuse reuse; /* whether one that uplink_keep has kept will do */
     bool is_last;     /* no attempt will follow this one, so it is given the longest time */

@@ -13,6 +13,7 @@ typedef struct SessionCluster {
     struct ShardWrites *shard_writes;   /* distributed/write/write.h */
     struct Mover *mover;                /* NULL unless it takes part in a move */
     struct BackupSource *backup_source; /* NULL unless it gives its group's files to a backup */
+    struct Ownership *ownership;        /* cluster/ownership.h; NULL until it needs the lock, and not `distributed`'s */
     uint64_t n_confirmed;               /* of Block.n_ended: transactions whose answers need no round of this group */
     _Atomic uint32_t replica_use;       /* a ReplicaUse (replica/replica_int.h) */
     _Atomic bool is_mobile;             /* it will leave when its transaction has ended (cluster/carry.h) */

@@ -1,6 +1,7 @@
 /*
  * session/cluster/groups.c: which group a session runs in, and what is refused there.
  */
+#include "catalog/shard/database_owner.h"
 #include "exec/shard/remote.h"
 #include "plan/shard/session_functions.h"
 #include "session/cluster/distribution.h"
@@ -12,6 +13,11 @@ const ExecRemote REMOTE_UNNEEDED = {0};
 GroupId session_group(const Session *s)
 {
     return s->engine->links != NULL ? s->engine->links->here : GROUP_HOME;
+}
+
+bool session_owns_database(const Session *s)
+{
+    return catalog_view_is_owner(&s->view);
 }
 
 bool session_is_participant(const Session *s)

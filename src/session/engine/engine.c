@@ -20,7 +20,7 @@
 #include "auth/password.h"
 #include "catalog/following.h"
 #include "catalog/salvage/salvage.h"
-#include "catalog/shard/whole.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
@@ -425,13 +425,13 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Engine
     return any ? temp_sweep(cx, e, admin, d->name) : ST_OK;
 }
 
-static Status unless_deferred(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *admin, const EngineDatabase *d)
+static Status unless_absent(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char *admin, const EngineDatabase *d)
 {
     Task t;
-    bool is_deferred = false;
+    bool is_absent = false;
     TRY(task_begin(cx, e, &t));
-    TRY(task_end(&t, catalog_is_deferred(cx, &t.view, d->oid, &is_deferred), NULL));
-    return is_deferred ? ST_OK : fn(cx, e, admin, d);
+    TRY(task_end(&t, catalog_database_is_absent(cx, &t.view, d->oid, &is_absent), NULL));
+    return is_absent ? ST_OK : fn(cx, e, admin, d);
 }
 
 Status engine_pass_over_damage(Ctx *cx, Engine *e, const char *doing, Status st)
@@ -449,7 +449,7 @@ Status engine_each_database(Ctx *cx, Engine *e, EngineDatabaseFn *fn, const char
     Databases all = {.v = {.budget = &e->budget}};
     Status st = engine_transact_in(cx, e, 0, list_databases, &all);
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
-        st = unless_deferred(cx, e, fn, all.admin, &all.v.v[i]);
+        st = unless_absent(cx, e, fn, all.admin, &all.v.v[i]);
         *io_complete &= st == ST_OK;
         st = st == ST_RETRY ? ST_OK : engine_pass_over_damage(cx, e, doing, st);
     }
@@ -598,8 +598,8 @@ static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
     e->index_facts.tz_cache = e->zones;
     e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
     catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
-    if (o->links != NULL && o->links->here != GROUP_HOME) {
-        catalog_leave_home(e->catalog);
+    if (o->links != NULL) {
+        catalog_set_group(e->catalog, o->links->here);
     }
     if (e->cluster != NULL && e->cluster->kept_format != 0) {
         catalog_keep_format(e->catalog, e->cluster->kept_format);

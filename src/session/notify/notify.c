@@ -80,7 +80,7 @@ static Status attach(Session *s)
 /* Home has the queue. A participant hands its notifications to its coordinator. */
 static bool goes_through_home(const Session *s)
 {
-    return session_group(s) != GROUP_HOME && !session_is_participant(s);
+    return !session_owns_database(s) && !session_is_participant(s);
 }
 
 /* ---- the session's channels ---- */

@@ -55,7 +55,7 @@ static Status find_moment(Comparison *c, ExecMoment moment)
     if (moment.kind == MOMENT_NONE) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "parameter \"as_of\" names no moment");
     }
-    if (cat_is_distributed(rel) || session_group(s) != GROUP_HOME) {
+    if (cat_is_distributed(rel) || !session_owns_database(s)) {
         return placement_refuse(
             &s->cx, "Each group has a history of its own. Read the past of other tables, in the home group.",
             "cannot read %s \"%s\" as of an earlier moment in group %u",

@@ -3,6 +3,7 @@
  */
 #include "session/replica/reads.h"
 
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/features.h"
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/distribution.h"
@@ -94,13 +95,18 @@ static Status search_routing(void *search, Ctx *cx, CatView *v)
 {
     RoutingSearch *s = search;
     CatObject role, database;
+    CatDatabaseOwner placed;
     TRY(catalog_object_named(cx, v, CAT_ROLE, 0, s->user, &role));
     TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, s->database, &database));
     TRY(read_stored(cx, v, 0, 0, s));
     TRY(database.oid != 0 ? read_stored(cx, v, database.oid, 0, s) : ST_OK);
     TRY(role.oid != 0 ? read_stored(cx, v, 0, role.oid, s) : ST_OK);
     TRY(database.oid != 0 && role.oid != 0 ? read_stored(cx, v, database.oid, role.oid, s) : ST_OK);
-    find_group(cx, v, database.oid, s);
+    TRY(catalog_database_owner(cx, v, database.oid, &placed));
+    s->found.owner = placed.owner;
+    if (placed.owner == OWNER_NONE) {
+        find_group(cx, v, database.oid, s);
+    }
     return ST_OK;
 }
 

@@ -30,6 +30,7 @@ typedef struct LoginRouting {
     int64_t route; /* cluster_route */
     int64_t staleness_ms;
     uint32_t group; /* that should serve the client, by cluster_key; 0 = none */
+    uint32_t owner; /* the only group that can serve the client, because its database is placed; 0 = it is common */
 } LoginRouting;
 
 /*

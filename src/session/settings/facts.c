@@ -441,7 +441,7 @@ static Status read_catalog(Session *s)
     /* Acquire: what was committed before the number rose is found by the look-ups below. */
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
     const uint64_t generation = session_generation(s);
-    TRY(session_group(s) != GROUP_HOME && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
+    TRY(!session_owns_database(s) && !own->options.internal ? distribution(s)->admit_client(s) : ST_OK);
     if (own->names.generation != generation) {
         TRY(session_read_defaults(s));
     }
@@ -477,7 +477,7 @@ Status session_prepare(Session *s)
                own->names.definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
         return ST_OK; /* relaxed: one committed this very moment may as well count as later */
     }
-    if (!own->names.are_old && own->names.generation == session_generation(s) && session_group(s) == GROUP_HOME) {
+    if (!own->names.are_old && own->names.generation == session_generation(s) && session_owns_database(s)) {
         own->names.definitions = own->reads.definitions;
         return ST_OK;
     }

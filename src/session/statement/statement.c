@@ -4,6 +4,7 @@
 #include "bind/param_domains.h"
 #include "catalog/many_tables.h"
 #include "catalog/rights/loan.h"
+#include "catalog/shard/database_owner.h"
 #include "session/access/restoring.h"
 #include "session/core.h"
 #include "session/access/authors.h"
@@ -524,7 +525,9 @@ typedef struct PlanFor {
 
 static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const PlanFor *use, PhysicalPlan **out_plan)
 {
-    const SplitOptions split = {&s->view, session_group(s), rows, s->engine->links != NULL};
+    /* A placed database is planned as on a single server, which counts as the home group. */
+    const bool is_placed = catalog_view_is_placed(&s->view);
+    const SplitOptions split = {&s->view, is_placed ? GROUP_HOME : session_group(s), rows, s->engine->links != NULL && !is_placed};
     Asked asked = {.s = s, .hides_values = use->hides_values};
     const PlanStatistics statistics = {
         .arg = &asked,

@@ -5,6 +5,7 @@
 
 #include "catalog/objects/large_object.h"
 #include "session/access/hidden_rows.h"
+#include "session/cluster/ownership.h"
 #include "session/core.h"
 #include "session/engine/part.h"
 #include "session/origin.h"
@@ -44,6 +45,7 @@ void block_init(Session *s)
 void block_done(Session *s)
 {
     txn_forget_home(&s->own->block.last_txn);
+    ownership_done(s);
     VEC_DONE(&s->own->block.savepoints);
 }
 
@@ -78,6 +80,9 @@ Status block_need(Session *s)
         return ST_OK;
     }
     TRY(UNLIKELY(s->engine->replica != NULL) ? replica_admit(s) : ST_OK);
+    if (UNLIKELY(s->engine->links != NULL)) {
+        TRY(ownership_begin(s));
+    }
     TxnIsolation isolation = engine_isolation(b->isolation);
     /* What a read-only transaction may not change is refused above, as temporary tables are free. */
     TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->block.last_txn, &s->txn));
@@ -188,6 +193,9 @@ static void ended(Session *s, bool committed)
         notify_end(s, committed);
     }
     atomic_store_explicit(&s->own->cluster.replica_use, USE_NONE, memory_order_release); /* its locks are free */
+    if (UNLIKELY(s->own->cluster.ownership != NULL)) {
+        ownership_end(s);
+    }
     s->own->block.has_defined |= b->defined;
     s->own->cluster.used_groups = (UsedGroups){0};
     b->begun = b->defined = b->revoked = b->types_changed = b->has_new_types = false;

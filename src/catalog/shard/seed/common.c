@@ -22,6 +22,7 @@ static SeedTreatment of_shared_table(CatTableNo table)
     case CAT_pg_shseclabel:
     case CAT_pg_tablespace:
     case CAT_rdb_allowed:
+    case CAT_rdb_database:
     case CAT_rdb_default:
     case CAT_rdb_group:
     case CAT_rdb_membership:
@@ -56,6 +57,9 @@ SeedTreatment seed_treatment(Catalog *c, CatTableNo table, Oid database)
         return SEED_LEFT;
     }
     if (table == CAT_rdb_tablespace && !feature_is_active(c, FEATURE_TABLESPACES)) {
+        return SEED_LEFT;
+    }
+    if (table == CAT_rdb_database && !feature_is_active(c, FEATURE_PLACED_DATABASES)) {
         return SEED_LEFT;
     }
     if (table == CAT_rdb_default && !feature_is_active(c, FEATURE_STORED_DEFAULTS)) {

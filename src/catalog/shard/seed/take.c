@@ -8,6 +8,7 @@
 #include "catalog/objects/libraries.h"
 #include "catalog/objects/publication.h"
 #include "catalog/rights/shared_depend.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/seed/seed_int.h"
 
 enum { COUNTER_SEEDING = 2 }; /* the row of rdb_counter that has the newest attempt */
@@ -87,6 +88,9 @@ static Status note_change(Ctx *cx, CatView *v, CatTableNo table, const HeapValue
 {
     if (table == CAT_pg_class) {
         return cat_changed_name(cx, v, cat_get_oid(&row[pg_class_relnamespace]), cat_get_str(&row[pg_class_relname]));
+    }
+    if (table == CAT_rdb_database) {
+        return catalog_note_owner_change(cx, v, cat_get_oid(&row[rdb_database_dbid]));
     }
     if (table == CAT_pg_enum) {
         const Oid type = cat_get_oid(&row[pg_enum_enumtypid]);
@@ -210,6 +214,19 @@ static Status take_database(void *arg, Ctx *cx, CatView *v)
 
 /* ---- the shared catalogs ---- */
 
+/* A forming group owns no database, so it stores exactly the common ones. An earlier attempt may have stored others. */
+static Status follow_database(Ctx *cx, CatView *v, Oid database)
+{
+    CatDatabaseOwner row;
+    bool is_stored = false;
+    TRY(catalog_database_owner(cx, v, database, &row));
+    TRY(catalog_database_is_stored(cx, v, database, &is_stored));
+    if (row.owner != OWNER_NONE) {
+        return is_stored ? catalog_drop_database_storage(cx, v, database) : ST_OK;
+    }
+    return is_stored || database == OID_TEMPLATE1 ? ST_OK : database_copy(cx, v, 0, database);
+}
+
 /* Both lists are ascending. */
 static Status follow_databases(Ctx *cx, CatView *v, const Oid *before, uint32_t n_before)
 {
@@ -221,11 +238,9 @@ static Status follow_databases(Ctx *cx, CatView *v, const Oid *before, uint32_t 
         if (k == n_now || (i < n_before && before[i] < now[k])) {
             TRY(shared_depend_forget(cx, v, before[i]));
             TRY(drop_storage(cx, v, before[i++], false));
-        } else if (i == n_before || now[k] < before[i]) {
-            TRY(database_copy(cx, v, 0, now[k++]));
         } else {
-            i++;
-            k++;
+            i += i < n_before && before[i] == now[k];
+            TRY(follow_database(cx, v, now[k++]));
         }
         arena_rewind(cx->arena, mark);
     }

@@ -1,0 +1,166 @@
+/*
+ * distributed/define/shared_objects.c: see shared_objects.h.
+ */
+#include "distributed/define/shared_objects.h"
+
+#include "distributed/define/request.h"
+#include "distributed/link/wire.h"
+#include "session/core.h"
+#include "txn/distributed.h"
+
+/* ---- which statements ---- */
+
+static DefinitionScope scope_of_kind(AstObjectKind kind)
+{
+    const bool is_shared = kind == AST_OBJECT_DATABASE || kind == AST_OBJECT_ROLE || kind == AST_OBJECT_TABLESPACE ||
+                           kind == AST_OBJECT_PARAMETER_ACL;
+    return is_shared ? DEFINES_SHARED : DEFINES_IN_DATABASE;
+}
+
+static bool must_stand_alone(const AstNode *tree)
+{
+    return tree->tag == AST_CREATE_DATABASE_STMT || tree->tag == AST_DROP_DATABASE_STMT ||
+           tree->tag == AST_CREATE_TABLESPACE_STMT || tree->tag == AST_DROP_TABLESPACE_STMT;
+}
+
+DefinitionScope definition_scope(const AstNode *tree)
+{
+    switch (tree->tag) {
+    case AST_ALTER_DATABASE_REFRESH_STMT:
+    case AST_ALTER_DATABASE_SET_STMT:
+    case AST_ALTER_DATABASE_STMT:
+    case AST_ALTER_ROLE_SET_STMT:
+    case AST_ALTER_ROLE_STMT:
+    case AST_ALTER_TABLESPACE_STMT:
+    case AST_CREATE_ROLE_STMT:
+    case AST_DROP_ROLE_STMT:
+    case AST_GRANT_ROLE_STMT: return DEFINES_SHARED;
+    case AST_DROP_OWNED_STMT:
+    case AST_REASSIGN_OWNED_STMT: return DEFINES_BOTH;
+    case AST_ALTER_OWNER_STMT: return scope_of_kind(((const AstAlterOwnerStmt *)tree)->kind);
+    case AST_COMMENT_STMT: return scope_of_kind(((const AstCommentStmt *)tree)->kind);
+    case AST_GRANT_STMT: return scope_of_kind(((const AstGrantStmt *)tree)->object_kind);
+    case AST_RENAME_STMT: return scope_of_kind(((const AstRenameStmt *)tree)->kind);
+    case AST_SEC_LABEL_STMT: return scope_of_kind(((const AstSecLabelStmt *)tree)->kind);
+    default: return must_stand_alone(tree) ? DEFINES_SHARED : DEFINES_IN_DATABASE;
+    }
+}
+
+/* ---- running with a tape ---- */
+
+/* The definition has no other groups, so whatever the statement tries to send goes nowhere. */
+static Status run_recording(Session *s, DefinitionWork *run, void *arg, StrBuf *out_choices)
+{
+    Definition definition = {.session = s, .outer = s->view.oid_tape};
+    strbuf_init(&definition.tape.recorded, &s->budget);
+    s->view.oid_tape = &definition.tape;
+    const Status st = run(s, arg);
+    s->view.oid_tape = definition.outer;
+    if (out_choices != NULL) {
+        strbuf_append(out_choices, definition.tape.recorded.p, definition.tape.recorded.len);
+    }
+    strbuf_done(&definition.tape.recorded);
+    return st;
+}
+
+static Status run_replaying(Session *s, DefinitionWork *run, void *arg, Str choices)
+{
+    OidTape tape = {.replays = true, .left = choices}, *outer = s->view.oid_tape;
+    s->view.oid_tape = &tape;
+    const Status st = run(s, arg);
+    s->view.oid_tape = outer;
+    TRY(st);
+    return tape.left.len == 0 ? ST_OK : tape_diverged(&s->cx);
+}
+
+Status definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer)
+{
+    GroupList members;
+    TRY(catalog_lock_members(&s->cx, &s->view, false));
+    TRY(catalog_member_groups(&s->cx, &s->view, &members));
+    wire_put_u32(answer, members.n);
+    for (uint32_t i = 0; i < members.n; i++) {
+        wire_put_u32(answer, members.v[i]);
+    }
+    TRY(run_recording(s, run, arg, answer));
+    return answer->failed ? ctx_nomem(&s->cx, answer->len) : ST_OK;
+}
+
+/* ---- the client's session ---- */
+
+typedef struct SharedDefinition {
+    Session *session;
+    DefinitionScope scope;
+    Str text;
+    DefinitionWork *run;
+    void *arg;
+    StrBuf record; /* what definition_record has answered in the home group */
+} SharedDefinition;
+
+static Status keep_record(void *definition, GroupId group, Str answer)
+{
+    SharedDefinition *d = definition;
+    ASSERT(group == GROUP_HOME);
+    strbuf_append(&d->record, answer.p, answer.len);
+    return d->record.failed ? ctx_nomem(&d->session->cx, answer.len) : ST_OK;
+}
+
+static Status run_in_home(SharedDefinition *d)
+{
+    Session *s = d->session;
+    const DefineRequest request = {.header = {.kind = DEFINE_RECORD}, .body = d->text};
+    return session_group(s) == GROUP_HOME
+               ? definition_record(s, d->run, d->arg, &d->record)
+               : definition_call(s, &(GroupList){1, {GROUP_HOME}}, CALL_WRITES, &request, keep_record, d);
+}
+
+static Status read_record(SharedDefinition *d, GroupList *out_members, Str *out_choices)
+{
+    WireReader r = {.left = strbuf_str(&d->record)};
+    const uint32_t n = wire_take_u32(&r);
+    TRY(wire_check(&d->session->cx, &r, n <= GROUPS_MAX));
+    *out_members = (GroupList){0};
+    for (uint32_t i = 0; i < n; i++) {
+        group_list_add(out_members, wire_take_u32(&r));
+    }
+    *out_choices = wire_take_rest(&r);
+    return wire_check(&d->session->cx, &r, true);
+}
+
+/* The home group may have seen the commit of a definition whose part in this group has yet to end. */
+static Status run_after_home(SharedDefinition *d, Str choices)
+{
+    Session *s = d->session;
+    TRY(txn_await_definitions(&s->cx, s->engine->txns));
+    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, choices) : run_recording(s, d->run, d->arg, NULL);
+}
+
+static Status run_everywhere(SharedDefinition *d)
+{
+    Session *s = d->session;
+    GroupList others;
+    Str choices;
+    TRY(run_in_home(d));
+    TRY(read_record(d, &others, &choices));
+    if (session_group(s) != GROUP_HOME) {
+        TRY(run_after_home(d, choices));
+    }
+    group_list_remove(&others, GROUP_HOME);
+    group_list_remove(&others, session_group(s));
+    const DefineRequest request = d->scope == DEFINES_SHARED ? (DefineRequest){{.kind = DEFINE_TEXT}, d->text, choices}
+                                                             : (DefineRequest){{.kind = DEFINE_RECORD}, d->text, {0}};
+    return others.n > 0 ? definition_call(s, &others, CALL_WRITES, &request, NULL, NULL) : ST_OK;
+}
+
+Status definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg)
+{
+    SharedDefinition d = {s, definition_scope(tree), text, run, arg, {0}};
+    ASSERT(d.scope != DEFINES_IN_DATABASE && !session_is_participant(s));
+    if (must_stand_alone(tree)) { /* A participant cannot tell. */
+        TRY(session_prevent_block(s, name));
+    }
+    strbuf_init(&d.record, &s->budget);
+    const Status st = run_everywhere(&d);
+    strbuf_done(&d.record);
+    return st;
+}

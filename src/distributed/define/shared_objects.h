@@ -1,0 +1,33 @@
+/*
+ * distributed/define/shared_objects.h: DDL on roles, databases and tablespaces in a session whose database is placed.
+ *
+ * Such a session runs all other DDL in its own group alone. But every member has the shared catalogs, so these
+ * statements join the client's transaction in all of them, through participants that have no database. The home group
+ * runs each first: it makes the choices, and two conflicting statements meet there and do not deadlock.
+ */
+#ifndef RDB_DISTRIBUTED_DEFINE_SHARED_OBJECTS_H
+#define RDB_DISTRIBUTED_DEFINE_SHARED_OBJECTS_H
+
+#include "distributed/define/definition.h"
+
+typedef enum DefinitionScope {
+    DEFINES_IN_DATABASE,
+    DEFINES_SHARED,
+    DEFINES_BOTH, /* DROP OWNED and REASSIGN OWNED. They make no choices, so each group runs them by itself. */
+} DefinitionScope;
+
+/* Returns which catalogs a DDL statement may change. */
+DefinitionScope definition_scope(const AstNode *tree);
+
+typedef Status DefinitionWork(Session *s, void *arg);
+
+/* Runs a statement whose scope is not DEFINES_IN_DATABASE: here by `run`, and in the other members by its text. */
+STATUS definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg);
+
+/*
+ * Serves DEFINE_RECORD in a participant. It calls `run` with a tape that records, and appends the number of members,
+ * their ids and the tape to `answer`.
+ */
+STATUS definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer);
+
+#endif
