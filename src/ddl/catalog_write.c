@@ -9,9 +9,11 @@
 #include "catalog/objects/tablespace.h"
 #include "catalog/objects/values.h"
 #include "catalog/partition/key_parts.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/object_class.h"
 #include "ddl/shard/steps.h"
+#include "distributed/define/shared_objects.h"
 #include "parse/parse.h"
 #include "sysinfo/identify.h"
 #include "types/enum.h"
@@ -58,6 +60,26 @@ static Status type_name(Ddl *d, Oid type, int32_t typmod, const char **out)
     return st != ST_OK || *out != NULL ? st : ctx_nomem(d->cx, TYPE_NAME_BYTES);
 }
 
+typedef struct DatabaseChange {
+    Ddl *d;
+    const AstAlterDatabaseStmt *statement;
+} DatabaseChange;
+
+static Status alter_database_here(Session *s, void *arg)
+{
+    const DatabaseChange *change = arg;
+    (void)s;
+    return database_alter(change->d, change->statement);
+}
+
+static Status alter_database(Ddl *d, const AstNode *tree)
+{
+    DatabaseChange change = {d, (const AstAlterDatabaseStmt *)tree};
+    return definition_others(d->s) != NULL || catalog_view_is_placed(d->v)
+               ? definition_run_shared(d->s, "ALTER DATABASE", tree, d->text, alter_database_here, &change)
+               : alter_database_here(d->s, &change);
+}
+
 static Status run(Ddl *d, const char *sql)
 {
     AstStmtList *list = NULL;
@@ -66,7 +88,7 @@ static Status run(Ddl *d, const char *sql)
     d->text = str_from(sql);
     d->bind.text = d->expressions.text = NULL;
     switch (tree->tag) {
-    case AST_ALTER_DATABASE_STMT: return database_alter(d, (const AstAlterDatabaseStmt *)tree);
+    case AST_ALTER_DATABASE_STMT: return alter_database(d, tree);
     case AST_ALTER_ENUM_STMT: return ddl_alter_enum(d, (const AstAlterEnumStmt *)tree);
     case AST_ALTER_SEQ_STMT: return ddl_alter_sequence(d, (const AstAlterSeqStmt *)tree);
     default: return ddl_alter_table(d, AST_CAST(tree, AlterTableStmt, ALTER_TABLE_STMT));
@@ -360,13 +382,14 @@ static Status write_row(Ddl *d, CatTableNo table, const HeapValue *old, const He
     if (command == AST_UPDATE_STMT && changed == 0) {
         return ST_OK;
     }
-    if (definition_others(d->s) != NULL) {
+    const bool has_others = definition_others(d->s) != NULL;
+    if (has_others && table != CAT_pg_database) {
         return ddl_unsupported(d, -1, "changing the rows of a system catalog in a cluster of several groups");
     }
     for (size_t i = 0; i < ARRAY_LEN(WRITES); i++) {
         if (WRITES[i].table == table && WRITES[i].command == command && (changed & ~WRITES[i].columns) == 0) {
             TRY(WRITES[i].write(d, old, now));
-            return definition_keep_in_home(d->s);
+            return has_others ? ST_OK : definition_keep_in_home(d->s);
         }
     }
     return refuse(d, table);

@@ -22,6 +22,9 @@ static Status define(Session *s, const char *name, const AstNode *tree, Str text
                      void *arg)
 {
     Definition definition;
+    if (tree != NULL && tree->tag == AST_DROP_ROLE_STMT) {
+        TRY(definition_before_drop_role(s, (const AstDropRoleStmt *)tree));
+    }
     if (catalog_view_is_placed(&s->view) && tree != NULL && definition_scope(tree) != DEFINES_IN_DATABASE) {
         return definition_run_shared(s, name, tree, text, run, arg);
     }

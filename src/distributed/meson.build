@@ -20,6 +20,7 @@ distributed_sources = files(
   'config/files.c',
   'config/report.c',
   'config/rows.c',
+  'databases/authors.c',
   'databases/calls.c',
   'databases/choose.c',
   'databases/convert.c',

@@ -109,6 +109,28 @@ def a_role_is_dropped_only_when_no_group_needs_it():
         assert len(notices) == 1
 
 
+def code_keeps_its_author_when_the_role_goes():
+    stand_ins = "SELECT oid, rolname FROM pg_roles WHERE rolname ~ 'former role' ORDER BY 1"
+    for owner, dropper in ("a", "a"), ("a", "b"), ("a", "postgres"), ("c", "b"):
+        with session(owner) as c, session(dropper) as d:
+            c.query(f"""CREATE ROLE writer; CREATE FUNCTION by_{dropper}() RETURNS name SECURITY DEFINER RETURN current_user;
+                        ALTER FUNCTION by_{dropper} OWNER TO writer; REASSIGN OWNED BY writer TO postgres""")
+            if owner == dropper:
+                c.query("GRANT CONNECT ON DATABASE a TO writer; DROP OWNED BY writer")
+            d.query("DROP ROLE writer")
+            label = one(c, f"SELECT label FROM pg_seclabels WHERE objname = 'by_{dropper}()'")
+            assert label.startswith("writer (former role") and one(c, f"SELECT by_{dropper}()")
+    cluster.leader().rows("SECURITY LABEL FOR author ON FUNCTION by_a IS 'from_a_dump'", database="a")
+    assert [len(found) for found in in_each_group(stand_ins)] == [5]
+    assert len(in_each_group("SELECT datacl FROM pg_database ORDER BY oid")) == 1
+
+
+def pg_database_can_be_updated():
+    for limit, name in enumerate(("postgres", "a", "c")):
+        cluster.leader().rows(f"UPDATE pg_database SET datconnlimit = 9{limit} WHERE datname = 'b'", database=name)
+        assert in_each_group("SELECT datconnlimit FROM pg_database WHERE datname = 'b'") == {((f"9{limit}",),)}
+
+
 def the_same_role_from_two_groups_does_not_deadlock():
     with session("a") as a, session("b") as b, session("c") as observer, concurrent.futures.ThreadPoolExecutor() as pool:
         a.query("BEGIN; CREATE ROLE twice")
@@ -182,5 +204,6 @@ def the_setting_turns_the_databases_of_home_into_common_ones_and_back():
 with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
     tap.run(new_databases_go_to_different_nodes, a_database_has_all_of_a_single_server, no_oid_is_given_in_two_groups,
             roles_are_defined_from_any_group, a_role_is_dropped_only_when_no_group_needs_it,
+            code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
             the_same_role_from_two_groups_does_not_deadlock, databases_are_copied_renamed_and_dropped_from_any_group,
             sessions_follow_the_leader_of_their_group, the_setting_turns_the_databases_of_home_into_common_ones_and_back)

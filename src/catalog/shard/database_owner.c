@@ -91,6 +91,20 @@ Status catalog_placed_databases(Ctx *cx, CatView *v, CatDatabaseOwner **out_rows
     return ST_OK;
 }
 
+static Status stop_at_first(void *arg, Ctx *cx, const CatRow *row)
+{
+    (void)arg, (void)cx, (void)row;
+    return ST_END;
+}
+
+Status catalog_has_placed_databases(Ctx *cx, CatView *v, bool *out_has)
+{
+    const bool may_have = feature_is_active(v->catalog, FEATURE_PLACED_DATABASES);
+    const Status st = may_have ? cat_scan(cx, v, CAT_rdb_database, stop_at_first, NULL) : ST_OK;
+    *out_has = st == ST_END;
+    return st == ST_END ? ST_OK : st;
+}
+
 Status catalog_note_owner_change(Ctx *cx, CatView *v, Oid database)
 {
     const CatKey key = owner_key(database);

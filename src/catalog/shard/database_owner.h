@@ -42,6 +42,8 @@ GroupId catalog_group(const Catalog *c);
 STATUS catalog_database_owner(Ctx *cx, CatView *v, Oid database, CatDatabaseOwner *out_row);
 /* Lists the rows of all placed databases, ordered by OID, in cx->arena. */
 STATUS catalog_placed_databases(Ctx *cx, CatView *v, CatDatabaseOwner **out_rows, uint32_t *out_n);
+/* Sets *out_has to whether any database is placed. */
+STATUS catalog_has_placed_databases(Ctx *cx, CatView *v, bool *out_has);
 /* Inserts or replaces the database's row in this group. With the owner OWNER_NONE it deletes the row. See O2. */
 STATUS catalog_put_database_owner(Ctx *cx, CatView *v, const CatDatabaseOwner *row);
 

@@ -4,6 +4,7 @@
 #include "base/sort.h"
 #include "catalog/rights/role_rights.h"
 #include "catalog/rights/shared_depend.h"
+#include "catalog/shard/database_owner.h"
 #include "ddl/object_class.h"
 #include "ddl/role/handover.h"
 #include "ddl/trigger/table_part.h"
@@ -215,6 +216,12 @@ static Status forget_role(Ddl *d, const Item *item, Oid role, Oid heir)
     }
 }
 
+/* Of the groups that have a shared object, only the owner of a placed database knows of the heir. */
+static Oid heir_of(const Ddl *d, const Item *item, Oid heir)
+{
+    return catalog_view_is_placed(d->v) && cat_table_defs[item->table].shared ? 0 : heir;
+}
+
 /* The objects of all roles go in one step, since they may depend on each other. */
 static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool cascade)
 {
@@ -237,13 +244,13 @@ static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool ca
     }
     for (size_t i = 0, k = 0; i < n_roles; i++) {
         for (; k < ends[i]; k++) {
-            TRY(drop_item(d, &items->list.v[k], roles[i], heirs[i], doomed, &n));
+            TRY(drop_item(d, &items->list.v[k], roles[i], heir_of(d, &items->list.v[k], heirs[i]), doomed, &n));
         }
     }
     TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
     for (size_t i = 0, k = 0; i < n_roles; i++) {
         for (; k < ends[i]; k++) {
-            TRY(forget_role(d, &items->list.v[k], roles[i], heirs[i]));
+            TRY(forget_role(d, &items->list.v[k], roles[i], heir_of(d, &items->list.v[k], heirs[i])));
         }
     }
     return ST_OK;
@@ -289,11 +296,9 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
 /* The owner of the database has the schema public through pg_database_owner, and loses it with the database. */
 static Status owns_public(Ddl *d, Oid role, bool *out_owns)
 {
-    CatObject database = {0}, schema = {0};
-    if (d->v->database != 0) { /* A participant of a placed database's session has none. */
-        TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &database));
-        TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, OID_PUBLIC, &schema));
-    }
+    CatObject database, schema;
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &database));
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, OID_PUBLIC, &schema));
     *out_owns = database.owner == role && schema.oid != 0 && schema.owner == ROLE_DATABASE_OWNER;
     return ST_OK;
 }
@@ -303,6 +308,9 @@ static Status keep_authors(const Items *items, Oid owner)
     Ddl *d = items->d;
     CatAddress *objects = ARENA_ARRAY(d->cx->arena, CatAddress, items->list.n + 1);
     size_t n = 0;
+    if (d->v->database == 0) { /* A participant of a placed database's session finds no code. */
+        return ST_OK;
+    }
     if (objects == NULL) {
         return ctx_nomem(d->cx, items->list.n * sizeof *objects);
     }

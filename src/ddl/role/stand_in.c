@@ -13,6 +13,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/role/handover.h"
 #include "ddl/role/role_int.h"
+#include "distributed/define/shared_objects.h"
 
 #define NAME_MARK " (former role "
 
@@ -46,13 +47,30 @@ static Status find_or_create(Ddl *d, const char *name, Oid oid, CatObject *out_r
 }
 
 /* The OID is not known. A hash takes its place, to keep long names apart that are cut to the same beginning. */
-Status stand_in_for_name(Ddl *d, const char *name, CatObject *out_role)
+static Status find_or_create_by_name(Ddl *d, const char *name, CatObject *out_role)
 {
     uint64_t hash = 0;
     for (const char *c = name; *c != '\0'; c++) {
         hash = mix64(hash + (uint8_t)*c);
     }
     return find_or_create(d, name, (Oid)hash, out_role);
+}
+
+/* The arguments of the step for a name. */
+typedef struct NameStep {
+    Oid no_role;
+    char name[CAT_NAME_MAX + 1];
+} NameStep;
+
+Status stand_in_for_name(Ddl *d, const char *name, CatObject *out_role)
+{
+    if (catalog_view_is_placed(d->v)) { /* The other groups do not run the statement. */
+        NameStep step = {0};
+        memcpy(step.name, name, utf8_clip(name, strlen(name), CAT_NAME_MAX));
+        TRY(definition_create_stand_in(d->s, &step.no_role, sizeof step / sizeof(uint32_t)));
+        return find_or_create_by_name(d, step.name, out_role);
+    }
+    return find_or_create_by_name(d, name, out_role);
 }
 
 /* Kept code cannot use SET ROLE, so only the memberships whose privileges are inherited count. */
@@ -117,6 +135,19 @@ static Status choose_stand_in(Relabelling *r)
     return copy_key_grants(d, r->role->oid, r->heir);
 }
 
+Status stand_in_step(Ddl *d, const uint32_t *args, uint32_t n_args)
+{
+    CatObject role;
+    NameStep step;
+    if (n_args == sizeof step / sizeof *args) {
+        memcpy(&step, args, sizeof step);
+        step.name[CAT_NAME_MAX] = '\0';
+        return find_or_create_by_name(d, step.name, &role);
+    }
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, n_args == 1 ? args[0] : 0, &role));
+    return role.oid != 0 ? choose_stand_in(&(Relabelling){.d = d, .role = &role}) : tape_diverged(d->cx);
+}
+
 /* A database with such a label is locked as by a login, so that it is neither dropped nor copied meanwhile. */
 static Status relabel(void *arg, Ctx *cx, CatView *v)
 {
@@ -156,6 +187,9 @@ Status stand_in_before_drop_owned(Ddl *d, Oid role, Oid *out_heir)
         TRY(shared_depend_labelled(d->cx, d->v, str_from(named.name), &databases, &n_databases));
     }
     for (uint32_t i = 0; i < n_databases; i++) {
+        if (databases[i] == d->v->database && catalog_view_is_placed(d->v)) { /* Only this group has the labels. */
+            TRY(definition_create_stand_in(d->s, &role, 1));
+        }
         if (databases[i] == d->v->database) {
             TRY(relabel(&r, d->cx, d->v));
         }

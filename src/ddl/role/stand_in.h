@@ -28,4 +28,7 @@ STATUS stand_in_release_name(Ddl *d, const CatObject *role, const char *new_name
 /* Finds or creates the stand-in for a name that no role has, as in a dump from another server. */
 STATUS stand_in_for_name(Ddl *d, const char *name, CatObject *out_role);
 
+/* Runs SHARED_STEP_STAND_IN of distributed/define/shared_objects.h in this group. */
+STATUS stand_in_step(Ddl *d, const uint32_t *args, uint32_t n_args);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include "catalog/index_state.h"
 #include "ddl/extension/extension.h"
+#include "ddl/role/stand_in.h"
 
 enum { STEP_ARGS_MAX = 3 }; /* of those that ddl_send_step sends, with the table */
 
@@ -47,6 +48,9 @@ static Status run_step(Ddl *d, uint32_t step, const uint32_t *args, uint32_t n_a
     const CatRelation *table = NULL;
     if (step == STEP_EXTENSION_ROW) {
         return step_extension_row(d);
+    }
+    if (step == STEP_STAND_IN) {
+        return stand_in_step(d, args, n_args);
     }
     if (step >= DDL_STEPS || STEPS[step].run == NULL || n_args <= STEPS[step].n_args || args[0] < OID_FIRST_NORMAL) {
         return ddl_fail(d, -1, ST_PROTOCOL_VIOLATION, "malformed step %u of a definition", step);

@@ -10,7 +10,7 @@
 #include "catalog/shard/placement.h"
 #include "ddl/ddl_int.h"
 #include "session/command.h"
-#include "distributed/define/definition.h"
+#include "distributed/define/shared_objects.h"
 
 /* The numbers are sent. The first argument of each is a table; the comments name the others. */
 typedef enum DdlStepKind {
@@ -32,6 +32,7 @@ typedef enum DdlStepKind {
     /* It has no table, and takes everything from the tape: */
     STEP_EXTENSION_ROW = 14,
     STEP_TABLESPACE = 15, /* of a table again: index, its reltablespace */
+    STEP_STAND_IN = SHARED_STEP_STAND_IN, /* It has no table either. */
     DDL_STEPS
 } DdlStepKind;
 

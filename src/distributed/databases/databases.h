@@ -16,6 +16,9 @@ STATUS databases_choose_group(Session *s, GroupId *out_group);
 /* Lets the catalog of a group other than the home group borrow OIDs. It does nothing in other engines. */
 void databases_borrow_oids(Engine *e);
 
+/* Sets *out_have to whether a label of authorship names the role in any database, as the session's transaction sees it. */
+STATUS databases_have_author(Session *s, Str role, bool *out_have);
+
 /* Serves CALL_DATABASES. */
 CallHandler databases_serve;
 

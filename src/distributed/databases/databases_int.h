@@ -15,23 +15,24 @@ typedef enum DatabasesOp {
     DATABASES_HOLD = 1,      /* microseconds 8 -> whether it is held 1 */
     DATABASES_PUT_OWNER = 2, /* owner 4, group of the copy 4 -> */
     DATABASES_DROP_COPY = 3, /* -> */
-    DATABASES_LIST = 7,      /* -> the listing of a new, empty copy (catalog/shard/seed/seed.h) */
-    DATABASES_FILL = 8,      /* the changes that make that copy equal to home's catalog -> */
+    DATABASES_LIST = 4,      /* -> the listing of a new, empty copy (catalog/shard/seed/seed.h) */
+    DATABASES_FILL = 5,      /* the changes that make that copy equal to home's catalog -> */
+    DATABASES_HAS_AUTHOR = 6, /* a role's name -> whether a label in some database names it 1 */
     /* Outside of it: */
-    DATABASES_OUTWAIT = 4,   /* microseconds 8 -> whether the transactions have ended 1 */
-    DATABASES_EVICT = 5,     /* -> */
-    DATABASES_LEND_OIDS = 6, /* -> the first count 8, txn_now 8 */
-    DATABASES_REPORT = 9,    /* whether to measure sizes 1 -> see report.c */
+    DATABASES_OUTWAIT = 7,   /* microseconds 8 -> whether the transactions have ended 1 */
+    DATABASES_EVICT = 8,     /* -> */
+    DATABASES_LEND_OIDS = 9, /* -> the first count 8, txn_now 8 */
+    DATABASES_REPORT = 10,    /* whether to measure sizes 1 -> see report.c */
     DATABASES_OPS
 } DatabasesOp;
 
 /* Serves one operation, whose arguments are in `r`. */
 typedef Status DatabasesHandler(Session *s, Oid database, WireReader *r, StrBuf *answer);
 
-/* The handlers, in hold.c, owners.c, oids.c and convert.c. */
+/* The handlers, in hold.c, owners.c, oids.c, authors.c and convert.c. */
 DatabasesHandler databases_serve_outwait, databases_serve_hold;
 DatabasesHandler databases_serve_put_owner, databases_serve_drop_copy, databases_serve_evict;
-DatabasesHandler databases_serve_lend_oids;
+DatabasesHandler databases_serve_lend_oids, databases_serve_has_author;
 DatabasesHandler databases_serve_list, databases_serve_fill;
 
 typedef struct DatabasesRequest {

@@ -59,12 +59,28 @@ static Status run_step(Session *s, void *arg)
                : ctx_nomem(&s->cx, replay->body.len);
 }
 
+static bool is_text(const DefineHeader *header)
+{
+    return header->kind == DEFINE_TEXT || header->kind == DEFINE_RECORD;
+}
+
+static bool records(const DefineHeader *header)
+{
+    return header->kind == DEFINE_RECORD || header->kind == DEFINE_RECORD_STEP;
+}
+
+static Status define(Session *s, void *arg)
+{
+    Replay *replay = arg;
+    return command_define_with(s, is_text(&replay->header) ? run_text : run_step, replay);
+}
+
 static Status run_with_tape(Session *s, Replay *replay, Str recorded)
 {
     OidTape tape = {.replays = true, .left = recorded}, *outer = s->view.oid_tape;
     TRY(session_prepare(s)); /* the role's search path */
     s->view.oid_tape = &tape;
-    const Status st = command_define_with(s, replay->header.kind == DEFINE_TEXT ? run_text : run_step, replay);
+    const Status st = define(s, replay);
     s->view.oid_tape = outer;
     if (st != ST_OK) {
         s->error.position = 0; /* of another text than the client's */
@@ -73,24 +89,18 @@ static Status run_with_tape(Session *s, Replay *replay, Str recorded)
     return tape.left.len == 0 && tape.digest == replay->header.digest ? ST_OK : tape_diverged(&s->cx);
 }
 
-static Status define_by_text(Session *s, void *replay)
-{
-    return command_define_with(s, run_text, replay);
-}
-
 static Status run_and_record(Session *s, Replay *replay, StrBuf *answer)
 {
     TRY(session_prepare(s));
-    return definition_record(s, define_by_text, replay, answer);
+    return definition_record(s, define, replay, answer);
 }
 
-/* A session of a placed database has participants without a database, and sends them only texts. */
+/* A session of a placed database has participants without a database, which can run only what needs none. */
 static bool is_well_formed(const Session *s, const DefineHeader *header)
 {
-    if (s->view.database == 0) {
-        return header->kind == DEFINE_TEXT || header->kind == DEFINE_RECORD;
-    }
-    return header->kind >= DEFINE_TEXT && header->kind <= DEFINE_LOCK;
+    const bool is_known = header->kind >= DEFINE_TEXT && header->kind <= DEFINE_RECORD_STEP;
+    const bool needs_no_database = is_text(header) || (header->kind != DEFINE_LOCK && header->step == SHARED_STEP_STAND_IN);
+    return is_known && (s->view.database != 0 || needs_no_database);
 }
 
 static Status lock_table(Session *s, Str body)
@@ -149,5 +159,5 @@ Status definition_serve(Session *s, Str request, StrBuf *answer)
     }
     TRY(frame_push(s, &(FrameOptions){.role = header->role, .becomes_user = true}, &frame));
     const Str tape = {replay.body.p + replay.body.len, left - replay.body.len};
-    return frame_pop(frame, header->kind == DEFINE_RECORD ? run_and_record(s, &replay, answer) : run_with_tape(s, &replay, tape));
+    return frame_pop(frame, records(header) ? run_and_record(s, &replay, answer) : run_with_tape(s, &replay, tape));
 }

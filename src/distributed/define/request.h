@@ -1,5 +1,5 @@
 /*
- * distributed/define/request.h: the bytes of CALL_DEFINE: a DefineHeader, the body, and the tape. Only DEFINE_RECORD has an answer. Private.
+ * distributed/define/request.h: the bytes of CALL_DEFINE: a DefineHeader, the body, and the tape. Only the kinds that record have an answer. Private.
  */
 #ifndef RDB_DISTRIBUTED_DEFINE_REQUEST_H
 #define RDB_DISTRIBUTED_DEFINE_REQUEST_H
@@ -12,6 +12,7 @@ typedef enum DefineKind {
     DEFINE_STEP = 2, /* the body is the step's arguments, each a u32 */
     DEFINE_LOCK = 3, /* the body is a DefineLock */
     DEFINE_RECORD = 4, /* the body is one statement, which the group runs without a tape (shared_objects.h) */
+    DEFINE_RECORD_STEP = 5, /* likewise for a step */
 } DefineKind;
 
 typedef struct DefineHeader {

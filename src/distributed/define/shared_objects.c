@@ -3,9 +3,10 @@
  */
 #include "distributed/define/shared_objects.h"
 
+#include "distributed/databases/databases.h"
 #include "distributed/define/request.h"
 #include "distributed/link/wire.h"
-#include "session/core.h"
+#include "session/cluster/distribution.h"
 #include "txn/distributed.h"
 
 /* ---- which statements ---- */
@@ -91,11 +92,22 @@ Status definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *ans
 typedef struct SharedDefinition {
     Session *session;
     DefinitionScope scope;
-    Str text;
+    uint32_t step; /* 0: `body` is the text of a statement */
+    Str body;
     DefinitionWork *run;
     void *arg;
     StrBuf record; /* what definition_record has answered in the home group */
 } SharedDefinition;
+
+static DefineRequest request_to_record(const SharedDefinition *d)
+{
+    return (DefineRequest){{.kind = d->step != 0 ? DEFINE_RECORD_STEP : DEFINE_RECORD, .step = d->step}, d->body, {0}};
+}
+
+static DefineRequest request_to_replay(const SharedDefinition *d, Str choices)
+{
+    return (DefineRequest){{.kind = d->step != 0 ? DEFINE_STEP : DEFINE_TEXT, .step = d->step}, d->body, choices};
+}
 
 static Status keep_record(void *definition, GroupId group, Str answer)
 {
@@ -108,7 +120,7 @@ static Status keep_record(void *definition, GroupId group, Str answer)
 static Status run_in_home(SharedDefinition *d)
 {
     Session *s = d->session;
-    const DefineRequest request = {.header = {.kind = DEFINE_RECORD}, .body = d->text};
+    const DefineRequest request = request_to_record(d);
     return session_group(s) == GROUP_HOME
                ? definition_record(s, d->run, d->arg, &d->record)
                : definition_call(s, &(GroupList){1, {GROUP_HOME}}, CALL_WRITES, &request, keep_record, d);
@@ -147,20 +159,72 @@ static Status run_everywhere(SharedDefinition *d)
     }
     group_list_remove(&others, GROUP_HOME);
     group_list_remove(&others, session_group(s));
-    const DefineRequest request = d->scope == DEFINES_SHARED ? (DefineRequest){{.kind = DEFINE_TEXT}, d->text, choices}
-                                                             : (DefineRequest){{.kind = DEFINE_RECORD}, d->text, {0}};
+    const DefineRequest request = d->scope == DEFINES_SHARED ? request_to_replay(d, choices) : request_to_record(d);
     return others.n > 0 ? definition_call(s, &others, CALL_WRITES, &request, NULL, NULL) : ST_OK;
+}
+
+static Status run_with_record(SharedDefinition *d)
+{
+    ASSERT(d->scope != DEFINES_IN_DATABASE && !session_is_participant(d->session));
+    strbuf_init(&d->record, &d->session->budget);
+    const Status st = run_everywhere(d);
+    strbuf_done(&d->record);
+    return st;
 }
 
 Status definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg)
 {
-    SharedDefinition d = {s, definition_scope(tree), text, run, arg, {0}};
-    ASSERT(d.scope != DEFINES_IN_DATABASE && !session_is_participant(s));
     if (must_stand_alone(tree)) { /* A participant cannot tell. */
         TRY(session_prevent_block(s, name));
     }
-    strbuf_init(&d.record, &s->budget);
-    const Status st = run_everywhere(&d);
-    strbuf_done(&d.record);
-    return st;
+    return run_with_record(&(SharedDefinition){s, definition_scope(tree), 0, text, run, arg, {0}});
+}
+
+/* ---- stand-ins ---- */
+
+static Status run_step_here(Session *s, void *definition)
+{
+    const SharedDefinition *d = definition;
+    return s->engine->ddl->run_step(s, d->step, (const uint32_t *)d->body.p, (uint32_t)(d->body.len / sizeof(uint32_t)));
+}
+
+static Status define_by_step(Session *s, void *definition)
+{
+    return command_define_with(s, run_step_here, definition);
+}
+
+Status definition_create_stand_in(Session *s, const uint32_t *args, uint32_t n_args)
+{
+    SharedDefinition d = {.session = s,
+                          .scope = DEFINES_SHARED,
+                          .step = SHARED_STEP_STAND_IN,
+                          .body = {(const char *)args, n_args * sizeof *args},
+                          .run = define_by_step};
+    d.arg = &d;
+    return run_with_record(&d);
+}
+
+static Status create_if_author(Session *s, const AstRoleSpec *spec)
+{
+    CatObject role = {0};
+    bool is_author = false;
+    if (spec->kind == AST_ROLE_NAME) {
+        TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, spec->name, &role));
+    }
+    if (role.oid >= OID_FIRST_NORMAL) {
+        TRY(databases_have_author(s, str_from(role.name), &is_author));
+    }
+    return is_author ? definition_create_stand_in(s, &role.oid, 1) : ST_OK;
+}
+
+Status definition_before_drop_role(Session *s, const AstDropRoleStmt *statement)
+{
+    bool has_placed = false;
+    if (s->engine->links != NULL && session_owns_database(s) && !session_is_participant(s)) {
+        TRY(catalog_has_placed_databases(&s->cx, &s->view, &has_placed));
+    }
+    for (uint32_t i = 0; has_placed && i < statement->roles.count; i++) {
+        TRY(create_if_author(s, AST_CAST(statement->roles.items[i], RoleSpec, ROLE_SPEC)));
+    }
+    return ST_OK;
 }

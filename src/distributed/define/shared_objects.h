@@ -25,7 +25,19 @@ typedef Status DefinitionWork(Session *s, void *arg);
 STATUS definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg);
 
 /*
- * Serves DEFINE_RECORD in a participant. It calls `run` with a tape that records, and appends the number of members,
+ * The step that creates a stand-in for a role (ddl/role/stand_in.h). Whether one is needed depends on the code in single
+ * databases, so no group could decide that by itself. Its arguments are the role's OID, or else 0 and a name.
+ */
+enum { SHARED_STEP_STAND_IN = 16 };
+
+/* Runs that step in all members, in a client's session. */
+STATUS definition_create_stand_in(Session *s, const uint32_t *args, uint32_t n_args);
+
+/* Creates the stand-ins that a DROP ROLE will need in any group. It does nothing unless there are placed databases. */
+STATUS definition_before_drop_role(Session *s, const AstDropRoleStmt *statement);
+
+/*
+ * Serves DEFINE_RECORD or DEFINE_RECORD_STEP in a participant. It calls `run` with a tape that records, and appends the number of members,
  * their ids and the tape to `answer`.
  */
 STATUS definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer);
