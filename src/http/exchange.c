@@ -13,8 +13,8 @@ enum { EXCHANGE_ARENA_BYTES = 2048 };
 
 static void each_buffer(HttpExchange *x, void (*fn)(StrBuf *b, Budget *budget))
 {
-    StrBuf *const all[] = {&x->head,  &x->mailbox.in, &x->mailbox.out, &x->link.sending, &x->body,
-                           &x->piece, &x->headers,    &x->trailers,    &x->out,          &x->returned};
+    StrBuf *const all[] = {&x->head,    &x->mailbox.in, &x->mailbox.out, &x->link.sending, &x->body, &x->piece,
+                           &x->headers, &x->trailers,   &x->out,         &x->returned,     &x->kept};
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         fn(all[i], server_budget(x->server));
     }
@@ -181,6 +181,9 @@ static void answer_error(HttpExchange *x, Status st)
 static Status step_and_answer(HttpExchange *x, uint32_t signals)
 {
     const Status st = step(x, signals);
+    if (UNLIKELY(x->is_declined) && st != ST_OK && st != ST_WOULD_BLOCK && cluster_start_over(x)) {
+        return ST_WOULD_BLOCK;
+    }
     if (st != ST_OK && st != ST_WOULD_BLOCK) {
         answer_error(x, st);
     }
@@ -272,6 +275,7 @@ Turn exchange_run(Connection *task, uint32_t signals)
     if (UNLIKELY(x->owes_answer)) {
         engine_note_answered(server_engine(x->server));
     }
+    atomic_store_explicit(&task->traits, 0, memory_order_relaxed); /* Relaxed: a late look only makes a switchover wait. */
     task_end(task);
     connection_wake_after(task, x->connection, SIGNAL_WAKE);
     exchange_release(x);

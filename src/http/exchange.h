@@ -34,6 +34,7 @@ enum {
     ROUTE_NEEDS_LEADER = 1u << 4, /* whatever cluster_route says */
     ROUTE_IS_STICKY = 1u << 5,    /* it keeps state between requests, so they go to the same replica */
     ROUTE_STAYS_HERE = 1u << 8,   /* as with cluster_route = local */
+    ROUTE_NEEDS_HOME = 1u << 9,   /* it opens no session, and runs in the home group whichever group has its database */
     /* For monitoring, which must work under any load: */
     ROUTE_IS_PROBE = 1u << 6,     /* it is served on a surplus connection, and its task is a TASK_PROBE */
     ROUTE_IS_IMMEDIATE = 1u << 7, /* one step completes it and never waits, so it runs without a task */
@@ -44,7 +45,9 @@ struct HttpRoute {
     const char *path;   /* a last '*' matches any rest */
     unsigned flags;
     unsigned (*more_flags)(HttpExchange *x); /* of this very request, by its head alone. May be NULL. */
-    size_t state_bytes;                      /* of http_state, zeroed */
+    /* Reads the credentials from the head, for the sake of the database that they name. NULL: http_credentials. */
+    Status (*credentials)(HttpExchange *x, Credentials *out_credentials);
+    size_t state_bytes; /* of http_state, zeroed */
     /* ST_OK: the answer is complete. ST_WOULD_BLOCK: call again later. Others: it has failed with http_error. */
     Status (*step)(HttpExchange *x);
     /*

@@ -171,7 +171,9 @@ struct HttpExchange {
     Ctx cx;
     Arena arena;
     StrBuf body, piece;
-    StrBuf returned; /* the start of the body, which another node has declined; it is read again first */
+    StrBuf kept;     /* all of the body that has been read, while the request may still go to another server */
+    size_t kept_max; /* 0: `kept` is not complete */
+    StrBuf returned; /* the start of the body, which a server has declined; it is read again first */
     bool has_body;
     bool has_principal;
     bool waits_anonymously;
@@ -182,7 +184,9 @@ struct HttpExchange {
     bool is_placed;        /* cluster_place has succeeded */
     bool is_fenced;        /* the route runs here, behind the task's fence */
     bool had_session;      /* so the route may have run a statement */
-    bool is_declined;      /* the node is giving up the lead or stopping, and the route has had no effect */
+    bool is_declined;      /* another server must run the route, which has had no effect here */
+    bool may_move;         /* this node has the client, and any group may own the database */
+    int64_t declined_us;   /* when a server first declined such a request; 0 = none has */
     bool owes_answer;      /* see engine_owe_answer */
     HttpRelay *relay;      /* NULL unless another node runs the route */
     int64_t deadline_us;   /* http_set_deadline; 0 = none */
@@ -283,6 +287,10 @@ int percent_escape_at(Str text, size_t at);
  * Returns the bytes of the body that have arrived, as http_body_poll does, and tells whether the body ends with them.
  */
 STATUS request_poll(HttpExchange *x, Str *out_data, bool *out_ended);
+/* Stops keeping the body for request_rewind_body, and frees what has been kept. */
+void request_forget_body(HttpExchange *x);
+/* Lets the body be read from its start again. Returns false if it has not been kept (HttpExchange.kept_max). */
+MUST_CHECK bool request_rewind_body(HttpExchange *x);
 /* Returns the request's :authority in HTTP/2, or else its Host header. */
 Str request_host(const HttpExchange *x);
 

@@ -5,6 +5,7 @@ http_sources = files(
   'cluster/frames.c',
   'cluster/inbound.c',
   'cluster/outbound.c',
+  'cluster/owner.c',
   'cluster/place.c',
   'exchange.c',
   'format_arrow.c',

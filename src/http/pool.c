@@ -10,6 +10,7 @@
 
 #include "http/cluster/cluster.h"
 #include "http/http_int.h"
+#include "session/cluster/ownership.h"
 
 enum { IDLE_US = 2 * 1000 * 1000, IDLE_SESSIONS_MAX = 256 };
 
@@ -275,6 +276,40 @@ Status http_session_attach(HttpExchange *x, HttpSession *session)
     return atomic_load(&x->abandoned) ? err_set(&x->error, ST_CONNECTION_FAILURE, "the client has left") : ST_OK;
 }
 
+/* A new session fails to open if its database has left, which the catalog then shows. */
+static Status explain_failure(HttpExchange *x, Status st)
+{
+    Error failure;
+    if (st != ST_CANNOT_CONNECT_NOW && st != ST_ADMIN_SHUTDOWN) {
+        return st;
+    }
+    err_copy(&failure, &x->error);
+    err_clear(&x->error);
+    TRY(owner_check(x));
+    err_copy(&x->error, &failure);
+    return st;
+}
+
+static Status find_reserved_session(HttpExchange *x, HttpSession **out_session)
+{
+    HttpSession *hs = NULL;
+    TRY(explain_failure(x, find_session(x, &hs)));
+    const Status st = owner_reserve(x, hs->session);
+    if (st != ST_OK) {
+        set_task(hs, NULL);
+        if (st != ST_WOULD_BLOCK || !add_idle(&service_of(x->server)->pool, hs)) {
+            destroy(hs);
+        }
+        return st;
+    }
+    if ((x->route->flags & ROUTE_ENDLESS) != 0) { /* A subscription must not keep its database from moving. */
+        session_release_database(hs->session);
+    }
+    request_forget_body(x);
+    *out_session = hs;
+    return ST_OK;
+}
+
 Status http_session(HttpExchange *x, Session **out_session)
 {
     ASSERT(x->has_principal);
@@ -288,7 +323,7 @@ Status http_session(HttpExchange *x, Session **out_session)
             return exchange_await(x, AWAITS_PLACE);
         }
         exchange_progress(x);
-        const Status st = find_session(x, &hs);
+        const Status st = UNLIKELY(x->is_fenced) ? find_reserved_session(x, &hs) : find_session(x, &hs);
         if (st != ST_OK) {
             server_release(x->server);
             return st;
@@ -308,6 +343,7 @@ static HttpSession *unregister(HttpExchange *x)
 {
     HttpSession *hs = x->session;
     x->gate = lsn_max(x->gate, session_gate(hs->session));
+    session_release_database(hs->session);
     connection_unregister(x->task, session_pid(hs->session));
     x->task->cx = NULL;
     x->session = NULL;

@@ -236,6 +236,37 @@ bool http_is_upgraded(const HttpExchange *x)
     return x->is_upgraded;
 }
 
+void request_forget_body(HttpExchange *x)
+{
+    x->kept_max = 0;
+    strbuf_done(&x->kept);
+    strbuf_init(&x->kept, server_budget(x->server));
+}
+
+static void keep_piece(HttpExchange *x)
+{
+    const bool fits = !x->piece.failed && x->piece.len <= x->kept_max - x->kept.len;
+    strbuf_append(&x->kept, x->piece.p, fits ? x->piece.len : 0);
+    if (!fits || x->kept.failed) {
+        request_forget_body(x);
+    }
+}
+
+bool request_rewind_body(HttpExchange *x)
+{
+    strbuf_append(&x->kept, x->returned.p, x->returned.len);
+    if (x->kept_max == 0 || x->kept.failed) {
+        return false;
+    }
+    const StrBuf whole = x->kept;
+    x->kept = x->returned;
+    x->returned = whole;
+    request_forget_body(x);
+    strbuf_reset(&x->body);
+    x->has_body = false;
+    return true;
+}
+
 /* Makes what has arrived the exchange's `piece`. If nothing has, or with `listens`, more bytes cause a step. */
 static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
 {
@@ -260,6 +291,9 @@ static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
         strbuf_done(&x->piece);
         x->piece = x->returned;
         strbuf_init(&x->returned, server_budget(x->server));
+    }
+    if (UNLIKELY(x->kept_max > 0)) {
+        keep_piece(x);
     }
     *out_ended = ended;
     return x->piece.failed ? ctx_nomem(&x->cx, x->piece.len) : ST_OK;

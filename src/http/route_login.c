@@ -33,5 +33,7 @@ static Status log_out(HttpExchange *x)
     return ST_OK;
 }
 
-const HttpRoute ROUTE_LOGIN = {.method = "POST", .path = "/login", .flags = ROUTE_NEEDS_LEADER, .step = log_in};
-const HttpRoute ROUTE_LOGOUT = {.method = "POST", .path = "/logout", .flags = ROUTE_NEEDS_LEADER, .step = log_out};
+enum { AT_TOKENS = ROUTE_NEEDS_LEADER | ROUTE_NEEDS_HOME };
+
+const HttpRoute ROUTE_LOGIN = {.method = "POST", .path = "/login", .flags = AT_TOKENS, .step = log_in};
+const HttpRoute ROUTE_LOGOUT = {.method = "POST", .path = "/logout", .flags = AT_TOKENS, .step = log_out};

@@ -3,6 +3,7 @@
  */
 #include "base/observe/metrics_text.h"
 #include "base/try.h"
+#include "http/cluster/cluster.h"
 #include "http/http_int.h"
 #include "http/routes.h"
 #include "http/subscribe/subscription.h"
@@ -37,13 +38,28 @@ static Status answer_ready(HttpExchange *x)
     if (role.p != NULL && !wants_leader && !wants_replica) {
         return err_set(http_error(x), ST_INVALID_PARAMETER_VALUE, "the parameter \"role\" must be leader or replica");
     }
-    const char *why_not = server_why_unready(server, wants_leader    ? CLUSTER_ROUTE_LEADER
-                                                     : wants_replica ? CLUSTER_ROUTE_REPLICA
-                                                                     : CLUSTER_ROUTE_LOCAL);
+    Str database = {0};
+    uint32_t group = 0;
+    TRY(http_parameter(x, "database", &database));
+    TRY(owner_find(x, database, &group));
+    const ClusterRoute route = wants_leader    ? CLUSTER_ROUTE_LEADER
+                               : wants_replica ? CLUSTER_ROUTE_REPLICA
+                                               : CLUSTER_ROUTE_LOCAL;
+    const char *why_not = server_why_group_unready(server, group, route);
     if (why_not == NULL) {
-        server_note_passed_probe(server, wants_leader);
+        server_note_passed_probe(server, wants_leader && group == 0);
     }
     return why_not == NULL ? answer_ok(x) : http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, "%s", why_not);
+}
+
+/* Reading the catalog may wait. A name that cannot be decoded needs no task, because it is refused. */
+static unsigned flags_of_ready(HttpExchange *x)
+{
+    Str database = {0};
+    if (server_cluster(http_server(x)) != NULL && http_parameter(x, "database", &database) != ST_OK) {
+        err_clear(http_error(x));
+    }
+    return database.len == 0 ? ROUTE_IS_IMMEDIATE : 0;
 }
 
 /* It takes no session, so the metrics can be read while max_connections are in use. */
@@ -86,5 +102,6 @@ static Status answer_metrics(HttpExchange *x)
 enum { PROBE = ROUTE_IS_LOCAL | ROUTE_IS_PROBE, IMMEDIATE_PROBE = PROBE | ROUTE_IS_IMMEDIATE };
 
 const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = IMMEDIATE_PROBE, .step = answer_health};
-const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .flags = IMMEDIATE_PROBE, .step = answer_ready};
+const HttpRoute ROUTE_READY = {
+    .method = "GET", .path = "/ready", .flags = PROBE, .more_flags = flags_of_ready, .step = answer_ready};
 const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .flags = PROBE, .step = answer_metrics};

@@ -95,14 +95,17 @@ static Status read_connection_string(HttpExchange *x, Str url, Credentials *io_c
     return http_unescape(x, password, false, &io_credentials->secret);
 }
 
-static Status log_in(HttpExchange *x)
+static Status read_credentials(HttpExchange *x, Credentials *out_credentials)
 {
     const Str url = http_header(x, "neon-connection-string");
+    TRY(http_credentials(x, out_credentials));
+    return url.p != NULL ? read_connection_string(x, url, out_credentials) : ST_OK;
+}
+
+static Status log_in(HttpExchange *x)
+{
     Credentials credentials;
-    TRY(http_credentials(x, &credentials));
-    if (url.p != NULL) {
-        TRY(read_connection_string(x, url, &credentials));
-    }
+    TRY(read_credentials(x, &credentials));
     return http_login_as(x, &credentials);
 }
 
@@ -224,6 +227,7 @@ static void close_neon(HttpExchange *x)
 
 const HttpRoute ROUTE_NEON = {.method = "POST",
                               .path = "/sql",
+                              .credentials = read_credentials,
                               .state_bytes = sizeof(NeonState),
                               .step = step,
                               .fail = fail,

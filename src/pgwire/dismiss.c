@@ -37,13 +37,21 @@ static bool is_spared(const Connection *c, ClusterRoute route)
                                                         (c->peer.family == NET_UNIX && !move_is_behind_relay(c)));
 }
 
+/* A node without a replica of the database's group relays the route `direct` to a follower. */
+static bool is_reader(const Connection *c)
+{
+    const ClusterRoute route = pg(c)->route;
+    return route == CLUSTER_ROUTE_REPLICA ||
+           (route == CLUSTER_ROUTE_DIRECT && engine_is_follower(server_engine(c->server)));
+}
+
 static unsigned traits_of(const Connection *c)
 {
     const PgState *state = pg(c);
     if (c->fd < 0) {
         return 0;
     }
-    if (state->relay != NULL) { /* Only a replication connection is relayed with the route `local`. */
+    if (state->relay != NULL) { /* A replication connection has the route `local`. */
         return CLIENT_PASSED_ON | (state->route != CLUSTER_ROUTE_LOCAL ? CLIENT_DISMISSIBLE : 0);
     }
     const unsigned login = !state->has_logged_in && state->move == NULL && !c->ending && state->refusal == NULL &&
@@ -51,7 +59,7 @@ static unsigned traits_of(const Connection *c)
                                ? CLIENT_LOGS_IN
                                : 0;
     if (move_is_behind_relay(c)) { /* The sessions of a leader move instead. */
-        return login | (state->route == CLUSTER_ROUTE_REPLICA ? CLIENT_DISMISSIBLE : 0);
+        return login | (is_reader(c) ? CLIENT_DISMISSIBLE : 0);
     }
     const bool has_route = state->order.state != ORDER_STARTUP || state->move != NULL;
     return login | (c->relayed != NULL || state->move != NULL ? CLIENT_PASSED_ON : 0) |

@@ -598,9 +598,8 @@ static void choose_route(Connection *c, const LoginRouting *routing)
     Login *l = pg(c)->login;
     const ClusterRoute asked = l->is_served_here ? l->from.route : (ClusterRoute)routing->route;
     l->owner = l->replication != REPLICATION_PHYSICAL ? routing->owner : 0;
-    const bool needs_owner = l->owner > GROUP_HOME || (l->owner == GROUP_HOME && asked == CLUSTER_ROUTE_ANY);
-    const ClusterRoute route = needs_owner ? CLUSTER_ROUTE_LEADER : asked;
-    const bool wants_leader = route == CLUSTER_ROUTE_LEADER || route == CLUSTER_ROUTE_ANY;
+    const ClusterRoute route = l->owner != 0 && asked == CLUSTER_ROUTE_ANY ? CLUSTER_ROUTE_LEADER : asked;
+    const bool wants_leader = cluster_route_needs_leader(route);
     const bool is_client = l->replication == REPLICATION_NONE;
     l->from.route = wants_leader && (!is_client || routing->group != 0) ? CLUSTER_ROUTE_LEADER : route;
     pg(c)->route = is_client ? l->from.route : CLUSTER_ROUTE_LOCAL;

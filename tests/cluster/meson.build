@@ -18,6 +18,7 @@ test('cluster/simulator_shards', simulator, args: ['--shards'], suite: 'cluster'
 cluster_scripts = [
   'test_cluster_backups',
   'test_cluster_busy',
+  'test_cluster_database_routes',
   'test_cluster_databases',
   'test_cluster_failover',
   'test_cluster_founding',

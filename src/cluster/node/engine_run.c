@@ -104,8 +104,7 @@ static Status open_engine(EngineRun *t, Lsn recover_to, Error *err)
     node->watch.refused_for_space = node->watch.audit_failures = 0;
     TRY(node_is_further(node) ? ST_OK : manager_new(node, &node->table, err, &node->manager));
     TRY(router_new(node, &node->table, err, &node->router));
-    node->table.route = node_is_further(node) ? NULL : node->table.route; /* Only its leader serves reads. */
-    ASSERT(node->engine == NULL);                                         /* N1 */
+    ASSERT(node->engine == NULL); /* N1 */
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);

@@ -210,6 +210,9 @@ static Status drain(Ctx *cx, const Switchover *s)
     const int64_t deadline_us = deadline_after(s, drain_timeout_us(s), DRAINED_PERCENT);
     router_wake_sessions(cluster_node_router(s->node), false);
     router_await_logins(cluster_node_router(s->node)); /* Their sessions then move like any other. */
+    if (s->kind != SWITCHOVER_URGENT) {
+        router_await_relayed_requests(cluster_node_router(s->node));
+    }
     while (engine_has_mobile_sessions(s->node->engine) && os_monotonic_us() < deadline_us) {
         TRY(may_wait(cx, s));
         os_sleep_us(LOOK_EVERY_US);

@@ -20,6 +20,7 @@ enum {
     PROMOTION_POLL_US = 2 * 1000,
     LOGINS_WAIT_US = 200 * 1000,
     LOGINS_POLL_US = 2 * 1000,
+    REQUESTS_WAIT_US = 1000 * 1000,
 };
 
 static const char RELAY_SERVICE[] = "relay";
@@ -190,12 +191,22 @@ uint32_t router_clients_with(Router *r, unsigned trait)
     return count;
 }
 
-void router_await_logins(Router *r)
+static void await_clients(Router *r, unsigned trait, int64_t timeout_us)
 {
-    const int64_t until_us = os_monotonic_us() + LOGINS_WAIT_US;
-    while (router_clients_with(r, CLIENT_LOGS_IN) > 0 && os_monotonic_us() < until_us) {
+    const int64_t until_us = os_monotonic_us() + timeout_us;
+    while (router_clients_with(r, trait) > 0 && os_monotonic_us() < until_us) {
         os_sleep_us(LOGINS_POLL_US);
     }
+}
+
+void router_await_logins(Router *r)
+{
+    await_clients(r, CLIENT_LOGS_IN, LOGINS_WAIT_US);
+}
+
+void router_await_relayed_requests(Router *r)
+{
+    await_clients(r, CLIENT_AWAITS_GROUP, REQUESTS_WAIT_US);
 }
 
 void router_stop_accepting(Router *r, bool is_final)

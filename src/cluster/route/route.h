@@ -59,6 +59,12 @@ uint32_t router_clients_with(Router *r, unsigned trait);
 /* Waits until the router's server has no login under way, for at most 200 ms, because anybody can begin one. */
 void router_await_logins(Router *r);
 
+/*
+ * Waits until further groups have answered the requests of HTTP and gRPC that the router's server relays to them. It
+ * waits for at most a second, because home's own transactions are held meanwhile.
+ */
+void router_await_relayed_requests(Router *r);
+
 /* Calls server_stop_accepting on the router's server, if there is one, and then router_await_logins. */
 void router_stop_accepting(Router *r, bool is_final);
 

@@ -32,6 +32,16 @@ STATUS cluster_place(HttpExchange *x);
  */
 STATUS cluster_admit(HttpExchange *x);
 /*
+ * Prepares a declined request for another server, so that its next step places it anew. Returns false if its answer has
+ * begun, its body has not been kept, or the client has waited for too long.
+ */
+MUST_CHECK bool cluster_rewind(HttpExchange *x);
+/*
+ * Undoes the steps of a route that this server has declined, if this node has the client and the database has moved.
+ * Returns whether it did; SIGNAL_WAKE follows then.
+ */
+MUST_CHECK bool cluster_start_over(HttpExchange *x);
+/*
  * Ends a step of a fenced exchange, so that a switchover no longer waits for it. If the exchange has ended on the
  * leader after using a session, it records that an answer is owed.
  */
@@ -45,6 +55,20 @@ bool cluster_overrules(HttpExchange *x, bool is_deliverable);
 void cluster_answer_unknown(HttpExchange *x);
 /* Returns the ROUTE_ flags of the exchange's route, together with those that this request adds. */
 unsigned cluster_route_flags(HttpExchange *x);
+
+/* ---- owner.c ---- */
+
+/* Sets *out_group to the further group that owns the database as far as this server knows, or else to 0. */
+STATUS owner_find(HttpExchange *x, Str database, uint32_t *out_group);
+/* Returns the database whose group must run the exchange. It is empty if the home group runs it in any case. */
+Str owner_database_of(HttpExchange *x);
+/* Declines the exchange with 57P03 if the catalog shows that another group must run it. */
+STATUS owner_check(HttpExchange *x);
+/*
+ * Keeps the session's database in this group until session_release_database, and declines the exchange with 57P03 if it
+ * has left. While a move holds the database, it returns ST_WOULD_BLOCK.
+ */
+STATUS owner_reserve(HttpExchange *x, Session *session);
 
 /* ---- frames.c ---- */
 

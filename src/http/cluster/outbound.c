@@ -6,13 +6,11 @@
  */
 #include "http/cluster/cluster.h"
 
-enum { ANSWER_FIELDS_MAX = 40, TRAILERS_MAX = 20, KEPT_BYTES_MAX = 1 << 20 };
+enum { ANSWER_FIELDS_MAX = 40, TRAILERS_MAX = 20 };
 
 struct HttpRelay {
     FrameInput in;
     StrBuf head; /* of the answer, until that begins: an error can still take its place */
-    StrBuf kept; /* the body that has been sent, up to KEPT_BYTES_MAX */
-    size_t sent_bytes;
     bool has_sent_all, must_push, is_answered;
 };
 
@@ -29,7 +27,6 @@ Status relay_begin_exchange(HttpExchange *x, const RelayedClient *client)
     }
     strbuf_init(&relay->in.bytes, x->cx.budget);
     strbuf_init(&relay->head, x->cx.budget);
-    strbuf_init(&relay->kept, server_budget(x->server));
     x->relay = relay;
     relayed_client_encode(client, &relay->head);
     strbuf_putc(&relay->head, (char)(REQUEST_MAY_BE_DECLINED | (x->is_http2 ? REQUEST_IS_HTTP2 : 0) |
@@ -53,7 +50,6 @@ void relay_close(HttpExchange *x)
     }
     strbuf_done(&relay->in.bytes);
     strbuf_done(&relay->head);
-    strbuf_done(&relay->kept);
 }
 
 /* ---- the request ---- */
@@ -70,8 +66,6 @@ static Status send_request(HttpExchange *x)
         }
         if (data.len > 0) {
             frames_put(out, FRAME_DATA, data);
-            relay->sent_bytes += data.len;
-            strbuf_append(&relay->kept, data.p, relay->sent_bytes <= KEPT_BYTES_MAX ? data.len : 0);
         }
         if (relay->has_sent_all) {
             frames_put(out, FRAME_END, STR_LIT(""));
@@ -105,24 +99,19 @@ static Status begin_answer(HttpExchange *x)
     strbuf_reset(&x->headers);
     strbuf_append(&x->headers, head.p + 2, head.len - 2);
     x->has_begun = true;
+    request_forget_body(x);
     return ST_OK;
 }
 
 /* ST_WOULD_BLOCK: the exchange's next turn places it anew. ST_OK: the client gets the other node's error. */
 static Status take_back(HttpExchange *x)
 {
-    HttpRelay *relay = x->relay;
-    if (x->has_begun || x->returned.len > 0 || relay->kept.failed || relay->kept.len != relay->sent_bytes ||
-        os_monotonic_us() >= x->task->since_us + CLUSTER_PATIENCE_US) {
+    if (!cluster_rewind(x)) {
         return ST_OK;
     }
-    const StrBuf empty = x->returned;
-    x->returned = relay->kept;
-    relay->kept = empty;
     uplink_expect_refusals(x->task);
     relay_close(x);
     x->relay = NULL;
-    x->is_placed = false;
     connection_wake(x->server, connection_key(x->task), SIGNAL_WAKE);
     return ST_WOULD_BLOCK;
 }

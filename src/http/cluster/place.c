@@ -5,7 +5,7 @@
 #include "session/replica/replica.h"
 #include "settings/value.h"
 
-enum { HELD_POLL_US = 20 * 1000 };
+enum { HELD_POLL_US = 20 * 1000, KEPT_BYTES = 1 << 20 };
 
 unsigned cluster_route_flags(HttpExchange *x)
 {
@@ -33,17 +33,57 @@ static Status read_route(HttpExchange *x, unsigned flags)
     return ST_OK;
 }
 
+static int64_t seeking_since_us(const HttpExchange *x)
+{
+    return x->declined_us != 0 ? x->declined_us : x->task->since_us;
+}
+
+/* A database may move while a route reads the whole body, before it takes a session. */
+static size_t kept_bytes_max(const HttpExchange *x)
+{
+    const size_t body_bytes_max = 1024 * (size_t)service_setting(x->server, SETTING_http_max_body).i;
+    return x->may_move ? KEPT_BYTES + body_bytes_max : x->relay != NULL ? KEPT_BYTES : 0;
+}
+
+/* A relayed exchange ends with this server. So a switchover of home waits for it a little, and none begins meanwhile. */
+static Status await_switchover(HttpExchange *x, unsigned flags)
+{
+    atomic_store(&x->task->traits, (flags & ROUTE_ENDLESS) == 0 ? CLIENT_AWAITS_GROUP : 0);
+    if (!server_evicts(x->server)) {
+        return ST_OK;
+    }
+    atomic_store(&x->task->traits, 0);
+    task_wake_at(x->task, os_monotonic_us() + HELD_POLL_US);
+    return ST_WOULD_BLOCK;
+}
+
 static Status find_node(HttpExchange *x, unsigned flags)
 {
-    TRY(read_route(x, flags));
+    const Str database = owner_database_of(x);
+    uint32_t group = 0;
+    atomic_store(&x->task->traits, 0);
+    TRY(owner_find(x, database, &group));
+    if (group != 0) {
+        TRY(await_switchover(x, flags));
+    }
+    /* A placed database has no shards, so the only location of its tickets is its leader. */
+    const bool is_at_handles = group != 0 && (flags & ROUTE_STAYS_HERE) != 0;
+    TRY(read_route(x, is_at_handles ? flags | ROUTE_NEEDS_LEADER : flags));
     const RelayedClient client = {.client = x->client, .route = x->cluster_route, .protocol = CLIENT_HTTP};
     const UplinkOrder order = {.protocol = &HTTP1_PROTOCOL,
                                .client = &client,
+                               .group = group,
+                               .needs_group = group != 0,
                                .is_sticky = (flags & ROUTE_IS_STICKY) != 0,
                                .reuse = REUSE_AT_ONCE,
-                               .since_us = x->task->since_us};
+                               .since_us = seeking_since_us(x)};
     TRY(uplink_find(x->task, &order, &x->error));
-    return x->task->uplink != NULL ? relay_begin_exchange(x, &client) : ST_OK;
+    if (x->task->uplink != NULL) {
+        TRY(relay_begin_exchange(x, &client));
+    }
+    x->may_move = database.len > 0;
+    x->kept_max = kept_bytes_max(x);
+    return ST_OK;
 }
 
 Status cluster_place(HttpExchange *x)
@@ -71,8 +111,43 @@ Status cluster_place(HttpExchange *x)
         (flags & ROUTE_ENDLESS) != 0) {
         TRY(fence_pass(x->task, &x->error));
     }
+    if ((flags & ROUTE_ENDLESS) != 0) { /* A WebSocket is accepted before it has a session. */
+        TRY(owner_check(x));
+    }
     x->is_placed = x->is_fenced = true;
     return ST_OK;
+}
+
+bool cluster_rewind(HttpExchange *x)
+{
+    const int64_t now_us = os_monotonic_us();
+    if (x->may_move && x->declined_us == 0) {
+        x->declined_us = now_us;
+    }
+    if (x->has_begun || now_us >= seeking_since_us(x) + CLUSTER_PATIENCE_US || !request_rewind_body(x)) {
+        return false;
+    }
+    x->is_placed = false;
+    return true;
+}
+
+bool cluster_start_over(HttpExchange *x)
+{
+    if (!x->may_move || x->relay != NULL || x->had_session || server_is_draining(x->server) || !cluster_rewind(x)) {
+        return false;
+    }
+    if (x->route->close != NULL) {
+        x->route->close(x);
+    }
+    x->route = NULL;
+    x->type = NULL;
+    x->has_principal = x->is_declined = false;
+    x->task->fence = (Fence){0};
+    strbuf_reset(&x->headers);
+    strbuf_reset(&x->out);
+    err_clear(&x->error);
+    task_wake_at(x->task, os_monotonic_us());
+    return true;
 }
 
 Status cluster_admit(HttpExchange *x)

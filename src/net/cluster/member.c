@@ -107,6 +107,15 @@ uint32_t server_group_connection_count(Server *s)
     return count;
 }
 
+static void add_offloads(void *sum, uint32_t group, Server *s)
+{
+    ClusterView *node = sum, view;
+    (void)group;
+    s->cluster.ops->view(s->cluster.ops->arg, &view);
+    node->offloaded += view.offloaded;
+    node->offloads_failed += view.offloads_failed;
+}
+
 void server_write_route_metrics(Server *s, StrBuf *out)
 {
     ClusterView view;
@@ -114,6 +123,7 @@ void server_write_route_metrics(Server *s, StrBuf *out)
         return;
     }
     s->cluster.ops->view(s->cluster.ops->arg, &view);
+    s->cluster.ops->each_group_server(s->cluster.ops->arg, add_offloads, &view);
     mutex_lock(&s->table);
     const uint32_t relayed = s->relayed - atomic_load(&s->cluster.n_unused);
     mutex_unlock(&s->table);

@@ -4,6 +4,8 @@
 #include "session/replica/offload.h"
 
 #include "bind/derive/functions_used.h"
+#include "session/cluster/carry.h"
+#include "session/cluster/ownership.h"
 #include "session/core.h"
 #include "session/replica/engine_cluster.h"
 #include "session/replica/offload_format.h"
@@ -54,6 +56,9 @@ static bool may_go(const Session *s, const Portal *p)
     if (least < 0 || cost->total <= least || cost->rows * cost->width > RESULT_BYTES_MAX || !l->read_only ||
         p->statement->tree->tag != AST_SELECT_STMT || p->columns == NULL || p->columns->n == 0 || l->reads_source ||
         engine_is_follower(s->engine) || !stands_alone(s, p)) {
+        return false;
+    }
+    if (!session_is_at_home(s) && !session_database_is_placed(s)) { /* Only a leader reads a further group's shards. */
         return false;
     }
     for (uint32_t i = 0; i < l->n_relations; i++) {

@@ -122,3 +122,24 @@ Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key,
     *out_routing = search.found;
     return ST_OK;
 }
+
+typedef struct OwnerSearch {
+    Str database;
+    CatDatabaseOwner found;
+} OwnerSearch;
+
+static Status search_owner(void *search, Ctx *cx, CatView *v)
+{
+    OwnerSearch *s = search;
+    CatObject database;
+    TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, s->database, &database));
+    return catalog_database_owner(cx, v, database.oid, &s->found);
+}
+
+Status engine_database_owner(Ctx *cx, Engine *e, Str database, uint32_t *out_owner)
+{
+    OwnerSearch search = {.database = {database.p, utf8_clip(database.p, database.len, CAT_NAME_MAX)}};
+    TRY(engine_transact(cx, e, search_owner, &search, NULL));
+    *out_owner = search.found.owner;
+    return ST_OK;
+}

@@ -40,6 +40,9 @@ typedef struct LoginRouting {
  */
 STATUS engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, Str key, LoginRouting *out_routing);
 
+/* Sets *out_owner as LoginRouting.owner, for a client that needs no other routing. An unknown database has the owner 0. */
+STATUS engine_database_owner(Ctx *cx, Engine *e, Str database, uint32_t *out_owner);
+
 /*
  * Prevents a deadlock before the session waits for WAL replay. If replay is waiting for a lock of the session's
  * transaction, it rolls that transaction back, and the next statement fails with 40001. A transaction with an
