@@ -192,7 +192,7 @@ static Status answer_session(void *answer, const SysActivity *activity)
     int32_t pid = 0;
     const bool is_participant = find_shown_pid(a, activity->pid, &pid);
     const bool awaits_lock = activity->wait_event_type != NULL && strcmp(activity->wait_event_type, "Lock") == 0;
-    if (is_participant ? awaits_lock : !activity->is_walsender || session_group(a->session) == GROUP_HOME) {
+    if (is_participant ? awaits_lock : activity->pid > 0 || session_group(a->session) == GROUP_HOME) {
         put_session(a->out, activity, pid, is_participant);
     }
     return ST_OK;

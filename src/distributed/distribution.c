@@ -16,6 +16,7 @@
 #include "distributed/link/shard_locks.h"
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/sizes.h"
+#include "distributed/wide/wide.h"
 #include "distributed/write/write.h"
 
 static Status define(Session *s, const char *name, const AstNode *tree, Str text, Status (*run)(Session *s, void *arg),
@@ -64,6 +65,7 @@ const Distribution DISTRIBUTION = {
     .export_snapshot = remote_export_snapshot,
     .view_end = remote_view_end,
     .rest = remote_rest,
+    .wide = &WIDE_OPS,
     .close_runs = participant_close_runs,
     .note_undo = participant_note_undo,
     .need_client = call_need_client,

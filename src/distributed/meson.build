@@ -95,6 +95,11 @@ distributed_sources = files(
   'sequences.c',
   'sizes.c',
   'activity.c',
+  'wide/calls.c',
+  'wide/function_call.c',
+  'wide/functions.c',
+  'wide/sizes.c',
+  'wide/statistics.c',
   'write/relocate.c',
   'write/write.c',
 )

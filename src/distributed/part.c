@@ -14,6 +14,7 @@
 #include "distributed/move/rows.h"
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/sequences.h"
+#include "distributed/wide/wide.h"
 
 static Status prepare(Engine *e, const EngineOptions *o, Error *err)
 {
@@ -32,9 +33,8 @@ static Status register_sql(Ctx *cx, Engine *e)
 
 static Status open_catalog(Ctx *cx, Engine *e)
 {
-    (void)cx;
     databases_borrow_oids(e);
-    return ST_OK;
+    return wide_functions_open(cx, e);
 }
 
 static Status promote(Ctx *cx, Engine *e)
@@ -85,6 +85,7 @@ static void session_ends(Session *s)
         home_session_ends(s);
         remote_done(s);
     }
+    wide_session_ends(s);
     move_session_ends(s);
     backup_session_ends(s);
 }
@@ -100,6 +101,7 @@ const EnginePart DISTRIBUTED_PART = {
     .interrupt = interrupt,
     .stop = partitioner_stop,
     .close = close_all,
+    .release = wide_functions_free,
     .write_metrics = write_metrics,
     .session_ends = session_ends,
     .holds_session = home_has_session_locks,

@@ -6,6 +6,7 @@
  */
 #include "distributed/sizes.h"
 
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/placement.h"
 #include "session/core.h"
 #include "distributed/activity.h"
@@ -14,6 +15,7 @@
 #include "distributed/commit/commit.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/sequences.h"
+#include "distributed/wide/wide.h"
 
 /* The numbers are sent. */
 typedef enum SizeKind { SIZE_RELATION = 0, SIZE_DATABASE = 1, SIZE_LENGTH = 2, SIZE_DATABASE_LENGTH = 3 } SizeKind;
@@ -90,11 +92,44 @@ static Status relation_sizes(void *session, const CatRelation *table, Oid relati
     return add_groups(s, groups, (SizeRequest){asks_length ? SIZE_LENGTH : SIZE_RELATION, relation}, io_sizes);
 }
 
+/* A hidden copy does not count. */
+static Status sum_without_transaction(Session *s, const GroupList *groups, Oid database, SizeMeasure measure,
+                                      SysSizes *io_sizes)
+{
+    if (!group_list_has(groups, session_group(s))) {
+        *io_sizes = (SysSizes){0};
+    }
+    for (uint32_t i = 0; i < groups->n; i++) {
+        if (groups->v[i] != session_group(s)) {
+            TRY(wide_add_sizes(s, groups->v[i], database, 0, measure, io_sizes));
+        }
+    }
+    return ST_OK;
+}
+
+static Status assigned_sizes(void *session, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes)
+{
+    Session *s = session;
+    CatDatabaseOwner row;
+    TRY(catalog_database_owner(&s->cx, &s->view, database, &row));
+    return row.owner != OWNER_NONE && row.owner != session_group(s)
+               ? wide_add_sizes(s, row.owner, database, tablespace, measure, io_sizes)
+               : ST_OK;
+}
+
 static Status database_sizes(void *session, Oid database, SizeMeasure measure, SysSizes *io_sizes)
 {
     Session *s = session;
+    CatDatabaseOwner row;
     GroupList members;
+    TRY(catalog_database_owner(&s->cx, &s->view, database, &row));
+    if (row.owner != OWNER_NONE) {
+        return sum_without_transaction(s, &(GroupList){1, {row.owner}}, database, measure, io_sizes);
+    }
     TRY(catalog_member_groups(&s->cx, &s->view, &members));
+    if (catalog_view_is_placed(&s->view)) {
+        return sum_without_transaction(s, &members, database, measure, io_sizes);
+    }
     const bool asks_length = measure == MEASURE_LENGTH && feature_is_active(s->view.catalog, FEATURE_DATABASE_LENGTHS);
     return add_groups(s, members, (SizeRequest){asks_length ? SIZE_DATABASE_LENGTH : SIZE_DATABASE, database},
                       io_sizes);
@@ -116,4 +151,9 @@ const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
                                     .activity = activity_sessions,
                                     .locks = activity_locks,
                                     .blockers = activity_blockers,
-                                    .prepared = shard_each_adopted};
+                                    .prepared = shard_each_adopted,
+                                    .database_counts = wide_database_counts,
+                                    .assigned_sizes = assigned_sizes,
+                                    .add_statements = wide_add_statements,
+                                    .reset_statements = wide_reset_statements,
+                                    .last_logins = wide_last_logins};

@@ -10,7 +10,7 @@
 static Status may_change(Session *s, const SuperuserCall *call)
 {
     TRY(block_may_write(s, call->name));
-    return session_group(s) == GROUP_HOME ? ST_OK
+    return session_owns_database(s) ? ST_OK
                                           : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
                                                     "replication origins are not supported outside the home group");
 }

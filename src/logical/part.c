@@ -5,6 +5,7 @@
 
 #include "logical/functions.h"
 #include "logical/slots.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/core.h"
 
 static Status register_sql(Ctx *cx, Engine *e)
@@ -34,6 +35,8 @@ const EnginePart LOGICAL_PART = {
     .steps[STEP_OPEN] = open_slots,
     .steps[STEP_PROMOTE] = promote,
     .release = release,
+    .service = WIDE_SLOT_NAME,
+    .serve = slots_serve_name,
     .write_metrics = slots_write_metrics,
     .session_ends = slots_session_ends,
     .holds_session = slots_are_held,

@@ -13,6 +13,7 @@
 #include "distributed/events/events.h"
 #include "feed/forward.h"
 #include "session/audit/audit.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/cluster/distribution.h"
 #include "session/engine/engine_int.h"
 #include "session/feed/feeds.h"
@@ -338,6 +339,32 @@ static Status add_slot(Session *s, Str name, const OutputPlugin *plugin, bool te
     return st;
 }
 
+Status slots_serve_name(Session *s, Str request, StrBuf *answer)
+{
+    Slots *slots = s->engine->slots;
+    lock_list(slots);
+    const uint8_t has_slot = find_locked(slots, request) != NULL;
+    mutex_unlock(&slots->mutex);
+    strbuf_append(answer, &has_slot, sizeof has_slot);
+    return ST_OK;
+}
+
+/* The slot is in this group's list already. So of two that get one name in different groups, at least one fails. */
+static Status refuse_name_of_other_group(Session *s, Str name)
+{
+    const WideRequest request = {.service = WIDE_SLOT_NAME, .patience = WIDE_REPEATS, .bytes = name};
+    GroupList others;
+    TRY(wide_other_owners(&s->cx, s, &others));
+    for (uint32_t i = 0; i < others.n; i++) {
+        uint8_t has_slot = 0;
+        TRY(wide_ask_fixed(&s->cx, s->engine, others.v[i], &request, &has_slot, sizeof has_slot));
+        if (has_slot != 0) {
+            return refuse_duplicate(s, name);
+        }
+    }
+    return ST_OK;
+}
+
 Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot **out_slot)
 {
     const OutputPlugin *plugin = output_plugin_named(plugin_name);
@@ -352,7 +379,7 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
     if (plugin == &WAL2JSON_PLUGIN) {
         TRY(feature_require(s->view.catalog, FEATURE_WAL2JSON, plugin->name, &s->error));
     }
-    if (session_group(s) != GROUP_HOME) {
+    if (!session_owns_database(s)) {
         return placement_refuse(&s->cx, "Connect with cluster_route = leader.",
                                 "a replication slot is not supported outside the home group");
     }
@@ -367,7 +394,10 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
     if (plugin->sends_only_published) {
         feed_consumer_want_published(slot->consumer);
     }
-    const Status st = events_start_consumer(s, slot->consumer);
+    Status st = refuse_name_of_other_group(s, name);
+    if (st == ST_OK) {
+        st = events_start_consumer(s, slot->consumer);
+    }
     if (st != ST_OK) {
         slot_discard(s, slot);
         return st;

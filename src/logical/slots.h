@@ -44,9 +44,11 @@ STATUS slots_may_use(Session *s, bool *out_superuser);
 
 /*
  * Registers a slot and waits for the transactions that write without capture. The slot comes acquired. Fails with 42710
- * if the name is taken, 53400 beyond max_replication_slots, 0A000 for an unknown plugin, 25001 if the transaction has written.
+ * if any group has the name, 53400 beyond max_replication_slots, 0A000 for an unknown plugin, 25001 if the transaction has written.
  */
 STATUS slot_create(Session *s, Str name, Str plugin, bool temporary, Slot **out_slot);
+/* Serves WIDE_SLOT_NAME: answers with one byte that says whether this group has a slot of the requested name. */
+STATUS slots_serve_name(Session *s, Str request, StrBuf *answer);
 /* Drops the slots of dropped databases now. The event store would take a few seconds. */
 STATUS slots_drop_orphans(Session *s);
 /* Fails with 0A000, saying that decoding at PREPARE is not supported: a prepared transaction is sent when it

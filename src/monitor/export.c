@@ -213,24 +213,30 @@ static void write_process(const Engine *e, StrBuf *out)
     }
 }
 
-Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
+Status workload_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     write_events(&e->stats, out);
     metrics_write_registry(out, &e->stats.registry);
-    code_paths_write_metrics(e->stats.paths, out);
     write_tallies(e, out);
     write_sessions(e, out);
     TRY(write_transactions(cx, e, out));
-    archiving_write_metrics(cx, e, out);
     write_log(engine_store(e), out);
+    engine_feed_metrics(e, out);
+    return parts_write_metrics(cx, e, out);
+}
+
+Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
+{
+    TRY(workload_write_metrics(cx, e, out));
+    TRY(other_groups_write_metrics(cx, e, out));
+    code_paths_write_metrics(e->stats.paths, out);
+    archiving_write_metrics(cx, e, out);
     backup_record_write_metrics(e->backups, backup_status(engine_store(e)).last_backup_us, out);
     engine_encryption_metrics(e, out);
     stale_indexes_write_metrics(cx, e, out);
     write_memory(e, out);
     write_disk(e, out);
-    engine_feed_metrics(e, out);
     TRY(paused_work_write_metrics(cx, e, out));
-    TRY(parts_write_metrics(cx, e, out));
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

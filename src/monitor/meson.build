@@ -5,6 +5,7 @@ monitor_sources = files(
   'advice/trial.c',
   'advice/view.c',
   'export.c',
+  'groups.c',
   'part.c',
   'paused_work.c',
   'samples/functions.c',

@@ -17,6 +17,14 @@ typedef struct Census {
 /* Counts the engine's sessions by state, and finds the start of the oldest transaction. */
 Census sessions_census(Engine *e);
 
+/* Appends the metrics of what the engine's sessions and parts do, without those of the node. */
+STATUS workload_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
+
+/* ---- groups.c ---- */
+
+/* In home's engine, appends the metrics rustdb_group_* of the workload of the node's other engines. */
+STATUS other_groups_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
+
 /* ---- paused_work.c ---- */
 
 /* Registers the SQL functions that list and resume paused background work. */

@@ -8,6 +8,7 @@
 
 #include "base/observe/metrics_text.h"
 #include "catalog/other_database.h"
+#include "catalog/shard/database_owner.h"
 #include "monitor/monitor_int.h"
 #include "os/crash_watch.h"
 #include "session/audit/audit.h"
@@ -46,11 +47,15 @@ static Status find_names(void *arg, Ctx *cx, CatView *v)
 {
     Listed *l = arg;
     CatObject database = {0};
+    bool is_absent = false;
     TRY(catalog_object(cx, v, CAT_DATABASE, l->work.key.database, &database));
     memcpy(l->database, database.name, sizeof l->database);
     l->is_dropped = database.oid == 0;
-    return l->is_dropped || l->work.key.kind == BACKGROUND_JOB ? ST_OK
-                                                               : catalog_in_database(cx, v, database.oid, find_name, l);
+    if (l->is_dropped || l->work.key.kind == BACKGROUND_JOB) {
+        return ST_OK;
+    }
+    TRY(catalog_database_is_absent(cx, v, database.oid, &is_absent));
+    return is_absent ? ST_OK : catalog_in_database(cx, v, database.oid, find_name, l);
 }
 
 typedef Status ListedVisit(void *arg, const Listed *l);

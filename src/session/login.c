@@ -10,6 +10,7 @@
 #include "catalog/objects/collation.h"
 #include "catalog/rights/role_rights.h"
 #include "session/cluster/carry.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/cluster/ownership.h"
 #include "session/core.h"
 #include "session/trigger/event_trigger.h"
@@ -197,6 +198,27 @@ static Status may_enter(Session *s, SessionLimits *out)
     return read_role_limit(s, &out->of_role);
 }
 
+/*
+ * Takes the role's sessions in the other groups off its limit. A group that is down has none. Logins that reach different
+ * groups at the same moment do not see each other.
+ */
+static Status share_role_limit(Session *s, int32_t *io_limit)
+{
+    const WideRequest request = {WIDE_ROLE_SESSIONS, WIDE_BRIEFLY, WIDE_BYTES(s->own->login.role)};
+    GroupList others;
+    TRY(wide_other_owners(&s->cx, s, &others));
+    for (uint32_t i = 0; i < others.n && *io_limit > 0; i++) {
+        uint64_t n = 0;
+        const Status st = wide_ask_fixed(&s->cx, s->engine, others.v[i], &request, &n, sizeof n);
+        if (!wide_is_unreachable(st)) {
+            TRY(st);
+        }
+        err_clear(&s->error);
+        *io_limit = n < (uint64_t)*io_limit ? *io_limit - (int32_t)n : 0;
+    }
+    return ST_OK;
+}
+
 /* The lock lasts until the caller ends the transaction. */
 static Status enter_database(Session *s)
 {
@@ -214,6 +236,9 @@ static Status enter_database(Session *s)
     session_idle(s); /* what others see of it is complete */
     const SessionOptions *o = &s->own->options;
     limits = o->carried.len == 0 ? limits : (SessionLimits){-1, -1}; /* it was admitted at its login */
+    if (limits.of_role > 0 && !o->internal) {
+        TRY(share_role_limit(s, &limits.of_role));
+    }
     Status st = sessions_add(s->engine, s, &limits, &s->error);
     if (st == ST_TOO_MANY_CONNECTIONS && o->make_room != NULL) {
         err_clear(&s->error);

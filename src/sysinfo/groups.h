@@ -7,6 +7,8 @@
 
 #include "catalog/catalog.h"
 #include "lock/lock.h"
+#include "sysinfo/counts.h"
+#include "sysinfo/statements.h"
 #include "sysinfo/sysinfo.h"
 #include "txn/prepared/prepared.h"
 
@@ -40,6 +42,12 @@ STATUS sysinfo_advisory_here(Ctx *cx, LockOwner *owner, const AdvisoryRequest *r
  */
 STATUS sysinfo_advisory(Ctx *cx, SysSession *session, const AdvisoryRequest *request, bool *out_is_done);
 
+/* One row of pg_stat_database. */
+typedef struct SysDatabaseCounts {
+    DatabaseCounts counts;
+    uint32_t n_sessions;
+} SysDatabaseCounts;
+
 /* SysSession.groups; `arg` is the SysSession's. The sequences are permanent, and the caller has locked them. */
 typedef struct SysGroups {
     /* As catalog_sequence_next, catalog_sequence_set and catalog_sequence_state, of the sequence in home. */
@@ -60,11 +68,25 @@ typedef struct SysGroups {
     Status (*blockers)(void *arg, Ctx *cx, int32_t pid, void (*fn)(void *fn_arg, int32_t blocker_pid), void *fn_arg);
     /* The prepared transactions of other groups that this session can end. */
     Status (*prepared)(void *arg, Ctx *cx, PreparedVisit *fn, void *fn_arg);
+
+    /* The rest concerns only the groups with placed databases, and the home group. */
+    /* Gets the counts of a database if another group keeps them. */
+    Status (*database_counts)(void *arg, Ctx *cx, Oid database, SysDatabaseCounts *out_counts, bool *out_is_elsewhere);
+    /* Adds the sizes that sysinfo_add_assigned_sizes finds in the database's owner, if that is another group. */
+    Status (*assigned_sizes)(void *arg, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes);
+    /* Adds the entries of the other groups to the own ones, in cx->arena. */
+    Status (*add_statements)(void *arg, Ctx *cx, bool with_texts, StatementRows *io_rows);
+    Status (*reset_statements)(void *arg, Ctx *cx, const StatementKey *filter);
+    /* Maps each role that has logged in to another group to the time of its last login there. */
+    Status (*last_logins)(void *arg, Ctx *cx, U64Map *io_times);
 } SysGroups;
 
 /* Measures a relation and its indexes in the view's group. The sizes are zero if there is no such relation. */
 STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SizeMeasure measure, SysSizes *out_sizes);
 /* Adds up the sizes of a database's tables and indexes in the view's group. */
 STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SizeMeasure measure, SysSizes *out_sizes);
+/* Adds the sizes, in the view's group, of the relations of a database that name the tablespace. */
+STATUS sysinfo_add_assigned_sizes(Ctx *cx, CatView *v, Oid database, Oid tablespace, SizeMeasure measure,
+                                  SysSizes *io_sizes);
 
 #endif

@@ -2,6 +2,7 @@
  * sysinfo/roles.c: the rows of rustdb_users and rustdb_allowed_statements, and the functions that forget statements.
  */
 #include "catalog/rights/role_rights.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
 enum { CLASS_ROLE = 1260 };
@@ -28,13 +29,24 @@ static Status creation_time(SysRow *r, Oid role, HeapValue *out_time)
     return ST_OK;
 }
 
-static Status add_user(SysRow *r, SrfState *state, const HeapValue *user, bool sees_all)
+/* `elsewhere` has the last logins in other groups. */
+static Status last_login_time(SysRow *r, Oid role, const U64Map *elsewhere, HeapValue *out_time)
+{
+    uint64_t other = 0;
+    TRY(r->session->last_login(r->session->arg, r->cx, role, out_time));
+    if (u64map_get(elsewhere, role, &other) && (out_time->state != HEAP_PRESENT || other > out_time->u64)) {
+        *out_time = heap_i64((int64_t)other);
+    }
+    return ST_OK;
+}
+
+static Status add_user(SysRow *r, SrfState *state, const HeapValue *user, const U64Map *logins, bool sees_all)
 {
     const Oid oid = cat_get_oid(&user[pg_authid_oid]);
     HeapValue created_at, last_login;
     RoleStanding standing;
     CatObject highest = {.oid = 0};
-    TRY(r->session->last_login(r->session->arg, r->cx, oid, &last_login));
+    TRY(last_login_time(r, oid, logins, &last_login));
     if (!user[pg_authid_rolcanlogin].u8 && last_login.state != HEAP_PRESENT) {
         return ST_OK;
     }
@@ -49,19 +61,31 @@ static Status add_user(SysRow *r, SrfState *state, const HeapValue *user, bool s
     return srf_add(r->fx, state, cells);
 }
 
+static Status add_users(SysRow *r, SrfState *state, U64Map *logins)
+{
+    CatRowSet users;
+    bool sees_all;
+    if (r->session->groups != NULL) {
+        TRY(r->session->groups->last_logins(r->session->arg, r->cx, logins));
+    }
+    TRY(catalog_is_member(r->cx, r->view, r->session->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, &sees_all));
+    TRY(cat_find(r->cx, r->view, pg_authid_rolname_index, NULL, 0, &users));
+    for (uint32_t i = 0; i < users.n; i++) {
+        TRY(add_user(r, state, users.rows[i].values, logins, sees_all));
+    }
+    return ST_OK;
+}
+
 static Status get_users(FnCtx *fx, SrfState *state, const void *const *values)
 {
     SysRow r;
-    CatRowSet users;
-    bool sees_all;
+    U64Map logins;
     (void)values;
     TRY(sys_begin(fx, &r));
-    TRY(catalog_is_member(r.cx, r.view, r.session->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, &sees_all));
-    TRY(cat_find(r.cx, r.view, pg_authid_rolname_index, NULL, 0, &users));
-    for (uint32_t i = 0; i < users.n; i++) {
-        TRY(add_user(&r, state, users.rows[i].values, sees_all));
-    }
-    return ST_OK;
+    u64map_init(&logins, r.cx->budget);
+    const Status st = add_users(&r, state, &logins);
+    u64map_done(&logins);
+    return st;
 }
 
 /* ---- rustdb_allowed_statements ---- */

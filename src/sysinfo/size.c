@@ -287,22 +287,28 @@ SYS_FN(database_disk_size)
 
 /* ---- tablespaces ---- */
 
-/* Adds this group's pages of the relations in a database that name the tablespace. */
-static Status add_assigned(SysRow *r, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes)
+Status sysinfo_add_assigned_sizes(Ctx *cx, CatView *v, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes)
 {
-    const ArenaMark mark = arena_mark(r->cx->arena);
+    const ArenaMark mark = arena_mark(cx->arena);
     CatRowSet relations;
-    TRY(catalog_tablespace_relations(r->cx, r->view, database, tablespace, &relations));
+    TRY(catalog_tablespace_relations(cx, v, database, tablespace, &relations));
     for (uint32_t i = 0; i < relations.n; i++) {
         const HeapValue key[] = {cat_oid(database), relations.rows[i].values[pg_class_oid]};
         CatRow storage;
-        TRY(cat_find_one(r->cx, r->view, rdb_storage_relation_index, key, ARRAY_LEN(key), &storage));
+        TRY(cat_find_one(cx, v, rdb_storage_relation_index, key, ARRAY_LEN(key), &storage));
         if (storage.values != NULL) {
-            TRY(add_storage(r->cx, txn_store(catalog_txns(r->view->catalog)), storage.values, measure, io_sizes));
+            TRY(add_storage(cx, txn_store(catalog_txns(v->catalog)), storage.values, measure, io_sizes));
         }
     }
-    arena_rewind(r->cx->arena, mark);
+    arena_rewind(cx->arena, mark);
     return ST_OK;
+}
+
+static Status add_assigned(SysRow *r, Oid database, Oid tablespace, SizeMeasure measure, SysSizes *io_sizes)
+{
+    const SysGroups *groups = r->session->groups;
+    TRY(sysinfo_add_assigned_sizes(r->cx, r->view, database, tablespace, measure, io_sizes));
+    return groups != NULL ? groups->assigned_sizes(r->session->arg, database, tablespace, measure, io_sizes) : ST_OK;
 }
 
 /* The default tablespace of a database has all that is in no other. */

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "catalog/extension/members.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/array/array.h"
 #include "types/numeric/numeric.h"
@@ -87,6 +88,9 @@ static Status all_statements(FnCtx *fx, SrfState *state, const void *const *valu
     TRY(sys_begin(fx, &r));
     TRY(catalog_is_member(r.cx, r.view, r.view->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, &sees_all));
     TRY(r.session->statement_stats->read(r.session->arg, r.cx, shows_text, &rows));
+    if (r.session->groups != NULL) {
+        TRY(r.session->groups->add_statements(r.session->arg, r.cx, shows_text, &rows));
+    }
     for (size_t i = 0; i < rows.n; i++) {
         TRY(add_row(&r, state, &rows.v[i], shows_text, sees_all || rows.v[i].key.role == r.view->role));
     }
@@ -165,7 +169,7 @@ SYS_FN(reset)
     const StatementKey filter = {
         .role = sys_oid(r, 0), .database = sys_oid(r, 1), .fingerprint = (uint64_t)sys_i64(r, 2)};
     r->session->statement_stats->reset(r->session->arg, &filter);
-    return ST_OK;
+    return r->session->groups != NULL ? r->session->groups->reset_statements(r->session->arg, r->cx, &filter) : ST_OK;
 }
 
 static const KernelDef kernels[] = {SYS("pg_stat_statements_reset", reset)};

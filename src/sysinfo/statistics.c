@@ -7,6 +7,7 @@
 #include "storage/archive/archiver.h"
 #include "storage/pool/health.h"
 #include "sysinfo/counts.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 #include "txn/table_versions.h"
 #include "types/numeric/numeric.h"
@@ -169,15 +170,21 @@ static Store *store_of(const SysRow *r)
     return txn_store(catalog_txns(r->view->catalog));
 }
 
-static DatabaseCounts database(const SysRow *r)
+static Status ask_other_group(const SysRow *r, SysDatabaseCounts *out_counts, bool *out_is_elsewhere)
 {
-    return r->session->counts->database(r->session->arg, sys_oid(r, 0));
+    const SysGroups *groups = r->session->groups;
+    *out_is_elsewhere = false;
+    return groups != NULL ? groups->database_counts(r->session->arg, r->cx, sys_oid(r, 0), out_counts, out_is_elsewhere)
+                          : ST_OK;
 }
 
-static uint64_t sum_of(const SysRow *r, CountKind a, CountKind b)
+static Status read_database(const SysRow *r, DatabaseCounts *out_counts)
 {
-    const DatabaseCounts c = database(r);
-    return c.counts[a] + c.counts[b];
+    SysDatabaseCounts other;
+    bool is_elsewhere = false;
+    TRY(ask_other_group(r, &other, &is_elsewhere));
+    *out_counts = is_elsewhere ? other.counts : r->session->counts->database(r->session->arg, sys_oid(r, 0));
+    return ST_OK;
 }
 
 typedef struct CountSessions {
@@ -195,8 +202,13 @@ static Status count_session(void *arg, const SysActivity *a)
 SYS_FN(sessions_of_database)
 {
     CountSessions c = {.database = sys_oid(r, 0)};
-    TRY(r->session->activity(r->session->arg, r->cx, count_session, &c));
-    r->value.i32 = c.n;
+    SysDatabaseCounts other;
+    bool is_elsewhere = false;
+    TRY(ask_other_group(r, &other, &is_elsewhere));
+    if (!is_elsewhere) {
+        TRY(r->session->activity(r->session->arg, r->cx, count_session, &c));
+    }
+    r->value.i32 = is_elsewhere ? (int32_t)other.n_sessions : c.n;
     return ST_OK;
 }
 
@@ -207,27 +219,44 @@ SYS_FN(checksum_failures)
     return ST_OK;
 }
 
-COUNT_FN(db_commits, database(r).counts[COUNT_COMMITS])
-COUNT_FN(db_rollbacks, database(r).counts[COUNT_ROLLBACKS])
-COUNT_FN(db_pages, sum_of(r, COUNT_PAGES_HIT, COUNT_PAGES_READ))
-COUNT_FN(db_pages_hit, database(r).counts[COUNT_PAGES_HIT])
-COUNT_FN(db_rows_returned, sum_of(r, COUNT_ROWS_SCANNED, COUNT_ROWS_FETCHED))
-COUNT_FN(db_rows_fetched, database(r).counts[COUNT_ROWS_FETCHED])
-COUNT_FN(db_rows_inserted, database(r).counts[COUNT_ROWS_INSERTED])
-COUNT_FN(db_rows_updated, database(r).counts[COUNT_ROWS_UPDATED])
-COUNT_FN(db_rows_deleted, database(r).counts[COUNT_ROWS_DELETED])
-COUNT_FN(db_deadlocks, database(r).counts[COUNT_DEADLOCKS])
-COUNT_FN(db_temp_files, database(r).counts[COUNT_TEMP_FILES])
-COUNT_FN(db_temp_bytes, database(r).counts[COUNT_TEMP_BYTES])
-COUNT_FN(db_conflicts, database(r).counts[DATABASE_CONFLICTS])
-COUNT_FN(db_sessions, database(r).counts[DATABASE_SESSIONS])
-COUNT_FN(db_abandoned, database(r).counts[DATABASE_ABANDONED])
-COUNT_FN(db_fatal, database(r).counts[DATABASE_FATAL])
-COUNT_FN(db_killed, database(r).counts[DATABASE_KILLED])
-MILLISECONDS_FN(db_session_time, database(r).counts[DATABASE_SESSION_US])
-MILLISECONDS_FN(db_active_time, database(r).counts[DATABASE_ACTIVE_US])
-MILLISECONDS_FN(db_idle_in_transaction_time, database(r).counts[DATABASE_IDLE_IN_TRANSACTION_US])
-TIME_FN(db_since, database(r).since_us)
+/* The expression may use `n`, the counts of the database. */
+#define DATABASE_FN(name, field, expression) \
+    SYS_FN(name) \
+    { \
+        DatabaseCounts database; \
+        TRY(read_database(r, &database)); \
+        const int64_t *n = (const int64_t *)database.counts; \
+        r->value.field = (expression); \
+        return ST_OK; \
+    }
+
+DATABASE_FN(db_commits, i64, n[COUNT_COMMITS])
+DATABASE_FN(db_rollbacks, i64, n[COUNT_ROLLBACKS])
+DATABASE_FN(db_pages, i64, n[COUNT_PAGES_HIT] + n[COUNT_PAGES_READ])
+DATABASE_FN(db_pages_hit, i64, n[COUNT_PAGES_HIT])
+DATABASE_FN(db_rows_returned, i64, n[COUNT_ROWS_SCANNED] + n[COUNT_ROWS_FETCHED])
+DATABASE_FN(db_rows_fetched, i64, n[COUNT_ROWS_FETCHED])
+DATABASE_FN(db_rows_inserted, i64, n[COUNT_ROWS_INSERTED])
+DATABASE_FN(db_rows_updated, i64, n[COUNT_ROWS_UPDATED])
+DATABASE_FN(db_rows_deleted, i64, n[COUNT_ROWS_DELETED])
+DATABASE_FN(db_deadlocks, i64, n[COUNT_DEADLOCKS])
+DATABASE_FN(db_temp_files, i64, n[COUNT_TEMP_FILES])
+DATABASE_FN(db_temp_bytes, i64, n[COUNT_TEMP_BYTES])
+DATABASE_FN(db_conflicts, i64, n[DATABASE_CONFLICTS])
+DATABASE_FN(db_sessions, i64, n[DATABASE_SESSIONS])
+DATABASE_FN(db_abandoned, i64, n[DATABASE_ABANDONED])
+DATABASE_FN(db_fatal, i64, n[DATABASE_FATAL])
+DATABASE_FN(db_killed, i64, n[DATABASE_KILLED])
+DATABASE_FN(db_session_time, f64, (double)n[DATABASE_SESSION_US] / 1000)
+DATABASE_FN(db_active_time, f64, (double)n[DATABASE_ACTIVE_US] / 1000)
+DATABASE_FN(db_idle_in_transaction_time, f64, (double)n[DATABASE_IDLE_IN_TRANSACTION_US] / 1000)
+
+SYS_FN(db_since)
+{
+    DatabaseCounts database;
+    TRY(read_database(r, &database));
+    return put_time(r, database.since_us);
+}
 
 /* ---- checkpoints, the log and the archive ---- */
 

@@ -35,6 +35,7 @@ cluster_scripts = [
   'test_cluster_settings',
   'test_cluster_silence',
   'test_cluster_storage',
+  'test_cluster_wide',
 ]
 foreach name : cluster_scripts
   test('cluster' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'cluster', protocol: 'tap', timeout: 600)

@@ -191,6 +191,7 @@ void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table)
     io_table->groups = &GROUP_OPS;
     io_table->groups_arg = g;
     io_table->engine_count = &g->engine_count;
+    io_table->bans = &g->bans;
     if (entry->group != GROUP_HOME) {
         const uint32_t node = atomic_load(&g->node_id);
         io_table->node_id = node != 0 ? node : 1;
@@ -293,6 +294,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     atomic_init(&g->engine_count, 1);
     atomic_init(&g->active_format, CATALOG_FORMAT_OLDEST_ACTIVE);
     mutex_init(&g->mutex, RANK_ENGINE);
+    bans_init(&g->bans, g->budget);
     mutex_init(&g->servers_mutex, RANK_NONE);
     mutex_init(&g->connections_mutex, RANK_TASK);
     replica_entry_init(&g->home_entry, g, GROUP_HOME);
@@ -345,6 +347,7 @@ void groups_free(Groups *g)
     VEC_DONE(&g->rows);
     mutex_done(&g->connections_mutex);
     mutex_done(&g->servers_mutex);
+    bans_done(&g->bans);
     mutex_done(&g->mutex);
     mem_free(g->budget, g, sizeof *g);
 }

@@ -4,6 +4,7 @@
 #ifndef RDB_CLUSTER_GROUPS_GROUPS_INT_H
 #define RDB_CLUSTER_GROUPS_GROUPS_INT_H
 
+#include "auth/bans.h"
 #include <limits.h>
 
 #include "base/map.h"
@@ -76,6 +77,7 @@ struct Groups {
     ClusterNode *home;
     const NodeOptions *options;
     Budget *budget;
+    Bans bans;
     Log *log;
     Vfs *vfs;
     PeerHub *hub;

@@ -3,6 +3,7 @@
  */
 #include "base/rng.h"
 #include "cluster/groups/groups_int.h"
+#include "net/protocol.h"
 #include "cluster/health/health.h"
 
 static const ReplicaStatus *newest_list_locked(Groups *g, GroupId group)
@@ -135,8 +136,21 @@ static uint32_t leaders_hash(void *groups)
     return (uint32_t)known;
 }
 
+static Status each_engine(void *groups, Status (*fn)(void *arg, GroupId group, Engine *e), void *arg)
+{
+    Groups *g = groups;
+    Status st = ST_OK;
+    mutex_lock(&g->servers_mutex);
+    for (const ReplicaEntry *entry = g->servers; st == ST_OK && entry != NULL; entry = entry->next_server) {
+        st = fn(arg, entry->group, server_engine(entry->server));
+    }
+    mutex_unlock(&g->servers_mutex);
+    return st;
+}
+
 const ClusterGroupOps GROUP_OPS = {.survey = survey,
                                    .is_converting = is_converting,
                                    .is_upgrading = is_upgrading,
                                    .leader_address = leader_address,
-                                   .leaders_hash = leaders_hash};
+                                   .leaders_hash = leaders_hash,
+                                   .each_engine = each_engine};

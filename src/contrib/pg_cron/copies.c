@@ -1,5 +1,5 @@
 /*
- * contrib/pg_cron/copies.c: finds the jobs that a dump has copied from another database of this server (C5).
+ * contrib/pg_cron/copies.c: finds the jobs that a dump has copied from another database of this server or cluster (C5).
  *
  * A dump does not say which database it is of. So a job that names another database counts as a copy if the original
  * is found: a job with its number, role and database, and with its name or command. A recorded run will do for an
@@ -41,76 +41,120 @@ static const char REMOVED[] = "SELECT 1 FROM cron.jobid_seq WHERE is_called AND 
                               " AND NOT EXISTS (SELECT FROM ONLY cron.job WHERE jobid = $1::bigint)"
                               " AND NOT EXISTS (SELECT FROM ONLY cron.job_run_details WHERE jobid = $1::bigint)";
 
+static const char *const QUERIES[] = {
+    [CRON_ORIGINALS] = ORIGINALS, [CRON_REMOVED] = REMOVED, [CRON_FOREIGN_JOBS] = FOREIGN_JOBS, [CRON_DETACH] = DETACH};
+
+static Status is_removed_in_group(Session *s, const CronDatabase *database, const char *number, bool *out_is)
+{
+    const char *answer = "";
+    const Status st = cron_query_in_group(&s->cx, s->engine, database, CRON_REMOVED, (const char *[]){number, ""}, &answer);
+    if (st != ST_UNDEFINED_TABLE && st != ST_INVALID_SCHEMA_NAME) { /* otherwise it lacks the extension */
+        TRY(st);
+    }
+    err_clear(&s->error);
+    *out_is = answer[0] != '\0';
+    return ST_OK;
+}
+
 Status cron_may_copy_removed(Session *s, Str database, int64_t job, bool *out_may)
 {
     char number[sizeof "-9223372036854775808"];
     CatObject other;
+    GroupId group = 0;
     uint64_t rows = 0;
     bool is_installed = false;
+    (void)snprintf(number, sizeof number, "%" PRId64, job);
     TRY(catalog_object_named(&s->cx, &s->view, CAT_DATABASE, 0, database, &other));
+    TRY(cron_group_of(&s->cx, &s->view, other.oid, &group));
+    if (other.oid != 0 && group != session_group(s) && session_owns_database(s) && s->engine->links != NULL) {
+        return is_removed_in_group(s, &(CronDatabase){.oid = other.oid, .group = group}, number, out_may);
+    }
     if (other.oid != 0 && other.oid != s->view.database) {
         TRY(cron_lock(s, CAT_pg_database, other.oid, LOCK_ROW_EXCLUSIVE));
         TRY(cron_is_installed(&s->cx, &s->view, other.oid, &is_installed));
     }
-    (void)snprintf(number, sizeof number, "%" PRId64, job);
     TRY(is_installed ? session_change_in_database(s, other.oid, REMOVED, (const char *[]){number, ""}, &rows) : ST_OK);
     *out_may = rows > 0;
     return ST_OK;
 }
 
-typedef struct Comparison {
-    CronWorker *worker;
-    Ctx cx;
-    const char *answer; /* of the last query; "" = NULL, or its database takes no connections */
-} Comparison;
+typedef struct FirstValue {
+    Ctx *cx;
+    const char *text;
+} FirstValue;
 
-static Status take_answer(void *arg, const Str *values)
+static Status take_first_value(void *arg, const Str *values)
 {
-    Comparison *c = arg;
-    c->answer = arena_strndup(c->cx.arena, values[0].p, values[0].len);
-    return c->answer != NULL ? ST_OK : ctx_nomem(&c->cx, values[0].len);
+    FirstValue *first = arg;
+    first->text = arena_strndup(first->cx->arena, values[0].p, values[0].len);
+    return first->text != NULL ? ST_OK : ctx_nomem(first->cx, values[0].len);
 }
 
-static Status ask(Comparison *c, Oid database, const char *sql, const char *first, const char *second)
+Status cron_query_here(Ctx *cx, CronWorker *w, Oid database, CronQuery query, const char *const params[2],
+                       const char **out_answer)
 {
+    const char *const given[] = {params[0], query == CRON_ORIGINALS ? params[1] : NULL, NULL};
+    FirstValue first = {cx, ""};
     Session *s = NULL;
-    c->answer = "";
-    const Status st = cron_connect(c->worker, database, c->cx.err, &s);
-    if (st != ST_OK) {
-        return st == ST_END ? ST_OK : st;
+    const Status st = cron_connect(w, database, cx->err, &s);
+    if (st != ST_END) {
+        TRY(st);
+        TRY(cron_disconnect(w, s, cron_query(s, QUERIES[query], given, take_first_value, &first), cx->err));
     }
-    return cron_disconnect(c->worker, s, cron_query(s, sql, (const char *[]){first, second, NULL}, take_answer, c),
-                           c->cx.err);
+    *out_answer = first.text;
+    return ST_OK;
 }
 
-static Status compare(Comparison *c, const CronDatabases *all, Oid database)
+/* `jobs` are those of `database` that name another one. */
+static Status compare_with(Ctx *cx, CronWorker *w, const CronDatabase *other, Oid database, const char *jobs)
 {
-    TRY(ask(c, database, FOREIGN_JOBS, NULL, NULL));
-    const char *jobs = c->answer;
-    for (size_t i = 0; jobs[0] != '\0' && i < all->n; i++) {
-        const CronDatabase *other = &all->v[i];
-        if (other->oid == database || other->is_template) {
-            continue;
+    const char *const params[] = {jobs, other->runs_jobs && other->oid < database ? "t" : "f"};
+    const char *originals = "", *report = "";
+    const Status st = other->group == cron_own_group(w->engine)
+                          ? cron_query_here(cx, w, other->oid, CRON_ORIGINALS, params, &originals)
+                          : cron_query_in_group(cx, w->engine, other, CRON_ORIGINALS, params, &originals);
+    if (!status_is_damage(st)) {
+        TRY(st);
+    }
+    err_clear(cx->err);
+    if (originals[0] != '\0') {
+        TRY(cron_query_here(cx, w, database, CRON_DETACH, (const char *[]){originals, NULL}, &report));
+        log_line(w->engine->log, LOG_WARNING, "%s", report);
+    }
+    return ST_OK;
+}
+
+static Status compare(Ctx *cx, CronWorker *w, const CronDatabases *own, Oid database, CronDatabases *all)
+{
+    const char *jobs = "";
+    for (size_t i = 0; i < own->n; i++) {
+        if (!VEC_PUSH(all, own->v[i])) {
+            return ctx_nomem(cx, sizeof own->v[i]);
         }
-        const Status st = ask(c, other->oid, ORIGINALS, jobs, other->runs_jobs && other->oid < database ? "t" : "f");
-        TRY(status_is_damage(st) ? ST_OK : st);
-        err_clear(c->cx.err);
-        if (c->answer[0] != '\0') {
-            TRY(ask(c, database, DETACH, c->answer, NULL));
-            log_line(c->worker->engine->log, LOG_WARNING, "%s", c->answer);
+    }
+    TRY(cron_add_other_groups(cx, w->engine, all));
+    if (all->n > 1) {
+        TRY(cron_query_here(cx, w, database, CRON_FOREIGN_JOBS, (const char *[]){NULL, NULL}, &jobs));
+    }
+    for (size_t i = 0; jobs[0] != '\0' && i < all->n; i++) {
+        if (all->v[i].oid != database && !all->v[i].is_template) {
+            TRY(compare_with(cx, w, &all->v[i], database, jobs));
         }
     }
     return ST_OK;
 }
 
-Status cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err)
+Status cron_detach_copies(CronWorker *w, const CronDatabases *own, Oid database, Error *err)
 {
     enum { ARENA_BYTES = 4096 };
-    Comparison c = {.worker = w};
+    CronDatabases all = {.budget = &w->engine->budget};
     Arena arena;
+    Ctx cx;
     arena_init(&arena, &w->engine->budget, ARENA_BYTES);
-    ctx_init(&c.cx, err, &w->engine->budget, &arena);
-    const Status st = compare(&c, all, database);
+    ctx_init(&cx, err, &w->engine->budget, &arena);
+    cx.intr = &w->intr;
+    const Status st = compare(&cx, w, own, database, &all);
+    VEC_DONE(&all);
     arena_done(&arena);
     return st;
 }

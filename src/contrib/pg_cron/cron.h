@@ -2,8 +2,8 @@
  * contrib/pg_cron/cron.h: the scheduler of pg_cron. Private.
  *
  * Key idea: one thread knows the schedules of the active jobs of all databases, and starts a thread for each run. The
- * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. Only a server that leads
- * the home group has a scheduler, and only once a database has the extension.
+ * run reads its job anew, so what is run, and as whom, is what cron.job says at that moment. The leader of each group
+ * has a scheduler for the databases of that group, once one of them has the extension. Common databases count as home's.
  *
  * C1  A job runs in a session of its own role, which logs in as a client does but for the password.
  * C2  A row of cron.job names the role that wrote it, unless a superuser did (cron_job_changes).
@@ -17,6 +17,7 @@
 
 #include "base/map.h"
 #include "base/text/schedule.h"
+#include "catalog/shard/groups.h"
 #include "contrib/contrib_int.h"
 #include "os/thread.h"
 
@@ -26,6 +27,7 @@ typedef struct CronWorker {
     OsThread *thread;
     _Atomic int32_t pid; /* of its session; 0 = it has none */
     _Atomic bool is_stopping, is_done;
+    _Atomic uint32_t intr; /* INTR_TERMINATE once it is stopping; it ends a wait for another group */
 } CronWorker;
 
 typedef struct JobKey {
@@ -36,6 +38,7 @@ typedef struct JobKey {
 /* A database that has the extension. */
 typedef struct CronDatabase {
     Oid oid;
+    GroupId group;
     bool is_template, runs_jobs;
 } CronDatabase;
 typedef VEC(CronDatabase) CronDatabases;
@@ -46,6 +49,13 @@ typedef VEC(CronDatabase) CronDatabases;
 STATUS cron_start(Engine *e, Error *err);
 /* Returns whether it is known that no database has the extension. */
 bool cron_is_unused(const Engine *e);
+/*
+ * Lists this group's databases that have the extension. `only` is cron.database_name. The caller ends *out with VEC_DONE,
+ * also after a failure.
+ */
+STATUS cron_find_databases(Engine *e, Str only, Error *err, CronDatabases *out);
+/* Interrupts a worker until its thread has ended, and joins that. */
+void cron_end_worker(CronWorker *w);
 
 /* ---- due.c ---- */
 
@@ -74,7 +84,8 @@ STATUS cron_due_take(CronWorker *w, JobKey key, Error *err);
 /* ---- names.c ---- */
 
 /*
- * Finds out whether a database has the extension. The answer is false for one that is damaged or has just been dropped.
+ * Finds out whether a database of this group has the extension. The answer is false for one that is damaged or has just
+ * been dropped.
  */
 STATUS cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is);
 /* Locks a role or a database until the transaction ends. */
@@ -87,11 +98,21 @@ STATUS cron_name_changed(Session *s, const NameChange *c);
 
 /* ---- copies.c ---- */
 
+/* The statements that compare jobs. The numbers are sent. */
+typedef enum CronQuery { CRON_ORIGINALS = 1, CRON_REMOVED = 2, CRON_FOREIGN_JOBS, CRON_DETACH } CronQuery;
+
+/*
+ * Runs one of them in a database of this group, and gives its first value in cx->arena. That is "" if there is none, or if
+ * the database takes no connections.
+ */
+STATUS cron_query_here(Ctx *cx, CronWorker *w, Oid database, CronQuery query, const char *const params[2],
+                       const char **out_answer);
+
 /*
  * Adjusts the jobs that were copied into `database`. Those that name their original's database get this one, and those
- * for a third database become inactive.
+ * for a third database become inactive. `own` lists the databases of this group.
  */
-STATUS cron_detach_copies(CronWorker *w, const CronDatabases *all, Oid database, Error *err);
+STATUS cron_detach_copies(CronWorker *w, const CronDatabases *own, Oid database, Error *err);
 /*
  * Finds out whether the other database that a job names has removed a job of this number that never ran. It is for a
  * job that is being restored.
@@ -123,6 +144,20 @@ STATUS cron_disconnect(CronWorker *w, Session *s, Status st, Error *err);
 
 /* ---- run.c ---- */
 
+enum { CRON_MESSAGE_BYTES = 1024 };
+
+/* What a run has read of its job. */
+typedef struct CronCommand {
+    int64_t job;
+    const char *user, *database, *text;
+    Oid login_role;
+    int32_t pid;                      /* for its session */
+    char message[CRON_MESSAGE_BYTES]; /* its outcome, if it succeeds */
+} CronCommand;
+
+/* Runs the command in a new session of its role, in a database of this group. */
+STATUS cron_execute(Ctx *cx, CronWorker *w, CronCommand *io);
+
 typedef struct CronRun {
     CronWorker worker;
     JobKey job;
@@ -133,5 +168,21 @@ typedef struct CronRun {
  * it sets at the end.
  */
 void cron_run_main(void *run);
+
+/* ---- groups.c ---- */
+
+/* Returns the engine's group, which is GROUP_HOME on a single server. */
+GroupId cron_own_group(const Engine *e);
+/* Finds the group whose scheduler and runs use a database. */
+STATUS cron_group_of(Ctx *cx, CatView *v, Oid database, GroupId *out_group);
+/* Appends the other groups' databases that have the extension. */
+STATUS cron_add_other_groups(Ctx *cx, Engine *e, CronDatabases *io_all);
+/* These do in another group what engine_new_pid, cron_execute and cron_query_here do. */
+STATUS cron_pid_in_group(Ctx *cx, Engine *e, GroupId group, int32_t *out_pid);
+STATUS cron_execute_in_group(Ctx *cx, Engine *e, GroupId group, CronCommand *io);
+STATUS cron_query_in_group(Ctx *cx, Engine *e, const CronDatabase *database, CronQuery query,
+                           const char *const params[2], const char **out_answer);
+/* Serves WIDE_CRON. */
+STATUS cron_serve(Session *s, Str request, StrBuf *answer);
 
 #endif

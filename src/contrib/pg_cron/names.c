@@ -32,7 +32,12 @@ static Status look_for_extension(void *out_has, Ctx *cx, CatView *v)
 Status cron_is_installed(Ctx *cx, CatView *v, Oid database, bool *out_is)
 {
     bool is_absent = false;
+    GroupId group = 0;
     *out_is = false;
+    TRY(cron_group_of(cx, v, database, &group));
+    if (group != catalog_group(v->catalog)) {
+        return ST_OK;
+    }
     TRY(catalog_database_is_absent(cx, v, database, &is_absent));
     const Status st = is_absent ? ST_OK : catalog_in_database(cx, v, database, look_for_extension, out_is);
     TRY(status_is_damage(st) || st == ST_INVALID_CATALOG_NAME ? ST_OK : st);
@@ -103,6 +108,9 @@ static Status follow_in(Session *s, Oid oid, const NameChange *c)
     if (!is_installed) {
         return ST_OK;
     }
+    if (c->kind == NAME_COPY) { /* Its template may be in another group, so this one may have no scheduler yet. */
+        TRY(cron_start(s->engine, &s->error));
+    }
     TRY(cron_lock(s, CAT_pg_database, oid, LOCK_ROW_EXCLUSIVE));
     TRY(catalog_object(&s->cx, &s->view, CAT_DATABASE, oid, &database));
     return database.oid == 0 ? ST_OK : (c->kind == NAME_ROLE ? follow_role : follow_database)(s, &database, c);
@@ -112,9 +120,9 @@ Status cron_name_changed(Session *s, const NameChange *c)
 {
     CatRowSet all;
     if (c->kind == NAME_EXTENSION) {
-        return strcmp(c->new_name, "pg_cron") == 0 ? cron_start(s->engine, &s->error) : ST_OK;
+        return strcmp(c->new_name, "pg_cron") == 0 && session_owns_database(s) ? cron_start(s->engine, &s->error) : ST_OK;
     }
-    if (session_group(s) != GROUP_HOME || cron_is_unused(s->engine)) {
+    if (c->kind != NAME_COPY && cron_is_unused(s->engine)) {
         return ST_OK;
     }
     if (c->kind != NAME_ROLE) {

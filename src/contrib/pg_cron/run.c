@@ -1,6 +1,7 @@
 /*
  * contrib/pg_cron/run.c: one run of a job, in a thread of its own. It reads the job and records the start, runs the
  * command as the job's role, and records the outcome. No session of the engine's stays open meanwhile.
+ * The command runs in the group that has its database (groups.c).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,11 +9,12 @@
 
 #include "contrib/pg_cron/cron.h"
 #include "parse/hide.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/core.h"
 #include "session/engine/paused_work.h"
 #include "session/replica/replica.h"
 
-enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, MESSAGE_BYTES = 1024, HELD_POLL_US = 20 * 1000 };
+enum { ARENA_BYTES = 4096, NUMBER_BYTES = 24, HELD_POLL_US = 20 * 1000 };
 enum { COMMAND, DATABASE, USER, SCHEDULE, LOGIN_ROLE, JOB_VALUES };
 
 typedef struct Run {
@@ -21,9 +23,9 @@ typedef struct Run {
     Ctx cx;
     Error err;
     const char *job[JOB_VALUES]; /* NULL: it has been removed or paused */
-    int32_t pid;                 /* of the job's session */
+    GroupId group;               /* that has the database in which it runs */
     char id[NUMBER_BYTES];       /* in cron.job_run_details; "" = it is not recorded */
-    char message[MESSAGE_BYTES];
+    CronCommand command;         /* its pid is 0 if that group is not available */
 } Run;
 
 /* ---- the start ---- */
@@ -45,19 +47,51 @@ static Status take_id(void *arg, const Str *values)
     return ST_OK;
 }
 
+/* A database that does not exist is left to this group, where the login fails. */
+static Status find_group(void *run, Ctx *cx, CatView *v)
+{
+    Run *r = run;
+    CatObject database;
+    TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, str_from(r->job[DATABASE]), &database));
+    return database.oid != 0 ? cron_group_of(cx, v, database.oid, &r->group) : ST_OK;
+}
+
+static Status choose_pid(Run *r)
+{
+    Engine *e = r->worker->engine;
+    r->group = cron_own_group(e);
+    if (e->links != NULL) {
+        TRY(cron_transact(e, find_group, r, &r->err, &(Lsn){0}));
+    }
+    if (r->group == cron_own_group(e)) {
+        r->command.pid = engine_new_pid(e);
+        return ST_OK;
+    }
+    const Status st = cron_pid_in_group(&r->cx, e, r->group, &r->command.pid);
+    if (!wide_is_unreachable(st)) {
+        return st;
+    }
+    err_clear(&r->err);
+    return ST_OK;
+}
+
 static Status read_and_record(Run *r, Session *s)
 {
     char job_id[NUMBER_BYTES], pid[NUMBER_BYTES];
     (void)snprintf(job_id, sizeof job_id, "%" PRId64, r->key.id);
-    (void)snprintf(pid, sizeof pid, "%d", r->pid);
     TRY(cron_query(s,
                    "SELECT command, database, username, schedule,"
                    " (SELECT oid FROM pg_roles WHERE rolcanlogin AND rolname::text = username)"
                    " FROM ONLY cron.job WHERE jobid = $1 AND active",
                    (const char *[]){job_id, NULL}, take_job, r));
-    if (r->job[COMMAND] == NULL || server_setting(r->worker->engine->settings, SETTING_cron_log_run).i == 0) {
+    if (r->job[COMMAND] == NULL) {
         return ST_OK;
     }
+    TRY(choose_pid(r));
+    if (server_setting(r->worker->engine->settings, SETTING_cron_log_run).i == 0) {
+        return ST_OK;
+    }
+    (void)snprintf(pid, sizeof pid, "%d", r->command.pid);
     return cron_query(
         s,
         "INSERT INTO cron.job_run_details (jobid, job_pid, database, username, command, status, start_time)"
@@ -67,7 +101,7 @@ static Status read_and_record(Run *r, Session *s)
 
 /* ---- the command ---- */
 
-static Status run_statement(Run *r, Session *s, Portal *p)
+static Status run_statement(Ctx *cx, CronCommand *c, Session *s, Portal *p)
 {
     uint64_t rows = 0;
     PortalState state = PORTAL_READY;
@@ -80,69 +114,75 @@ static Status run_statement(Run *r, Session *s, Portal *p)
     }
     if (state != PORTAL_DONE) {
         const Status st =
-            err_set(&r->err, ST_FEATURE_NOT_SUPPORTED, "COPY from or to the client is not supported in a job");
-        session_fail(s, &r->err);
+            err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "COPY from or to the client is not supported in a job");
+        session_fail(s, cx->err);
         return st;
     }
     if (portal_columns(p) != NULL) {
-        (void)snprintf(r->message, sizeof r->message, "%" PRIu64 " row%s", rows, rows == 1 ? "" : "s");
+        (void)snprintf(c->message, sizeof c->message, "%" PRIu64 " row%s", rows, rows == 1 ? "" : "s");
     } else {
-        (void)snprintf(r->message, sizeof r->message, "%s", portal_tag(p));
+        (void)snprintf(c->message, sizeof c->message, "%s", portal_tag(p));
     }
     return ST_OK;
 }
 
-static Status run_statements(Run *r, Session *s)
+static Status run_statements(Ctx *cx, CronCommand *c, Session *s)
 {
     Portal *p = NULL;
-    Status st = session_submit(s, r->job[COMMAND], strlen(r->job[COMMAND]));
+    Status st = session_submit(s, c->text, strlen(c->text));
     while (st == ST_OK && (st = session_next_statement(s, &p)) == ST_OK) {
-        st = run_statement(r, s, p);
+        st = run_statement(cx, c, s, p);
     }
     TRY(cron_end_batch(s, st == ST_END ? ST_OK : st));
     return session_status(s) == 'I'
                ? ST_OK
-               : err_set(&r->err, ST_ACTIVE_SQL_TRANSACTION, "the job left a transaction open, which was rolled back");
+               : err_set(cx->err, ST_ACTIVE_SQL_TRANSACTION, "the job left a transaction open, which was rolled back");
 }
 
-static bool logs_statements(const Run *r)
+static bool logs_statements(const Engine *e)
 {
-    return server_setting(r->worker->engine->settings, SETTING_cron_log_statement).i != 0;
+    return server_setting(e->settings, SETTING_cron_log_statement).i != 0;
 }
 
-static void log_start(const Run *r)
+static void log_start(const Engine *e, const CronCommand *c)
 {
     char shown[QUERY_TEXT_BYTES];
-    size_t len = utf8_clip(r->job[COMMAND], strlen(r->job[COMMAND]), sizeof shown);
-    memcpy(shown, r->job[COMMAND], len);
+    size_t len = utf8_clip(c->text, strlen(c->text), sizeof shown);
+    memcpy(shown, c->text, len);
     len = text_has_password((Str){shown, len}) ? hide_passwords(shown, len) : len;
-    log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " starting: %.*s", r->key.id, (int)len, shown);
+    log_line(e->log, LOG_ASKED, "cron job %" PRId64 " starting: %.*s", c->job, (int)len, shown);
 }
 
 /* The name may have passed to another role since the job was read. */
-static Status run_as_owner(Run *r, Session *s)
+static Status run_as_owner(Ctx *cx, CronCommand *c, Session *s)
 {
-    if (s->own->login.role != strtoul(r->job[LOGIN_ROLE], NULL, 10)) {
-        return err_set(&r->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", r->job[USER]);
+    if (s->own->login.role != c->login_role) {
+        return err_set(cx->err, ST_UNDEFINED_OBJECT, "role \"%s\" was concurrently replaced", c->user);
     }
     if (s->own->login.is_superuser) {
         TRY(cron_admit_superuser(s));
     }
-    if (logs_statements(r)) {
-        log_start(r);
+    if (logs_statements(s->engine)) {
+        log_start(s->engine, c);
     }
-    return run_statements(r, s);
+    return run_statements(cx, c, s);
 }
 
 /* C1 */
+Status cron_execute(Ctx *cx, CronWorker *w, CronCommand *io)
+{
+    const SessionOptions options = {
+        .user = io->user, .database = io->database, .application_name = "pg_cron", .pid = io->pid, .client_address = ""};
+    Session *s = NULL;
+    atomic_store(&w->pid, io->pid);
+    TRY(session_open(cx, w->engine, &options, &s));
+    return cron_disconnect(w, s, run_as_owner(cx, io, s), cx->err);
+}
+
 static Status run_command(Run *r)
 {
-    const SessionOptions options = {.user = r->job[USER],
-                                    .database = r->job[DATABASE],
-                                    .application_name = "pg_cron",
-                                    .pid = r->pid,
-                                    .client_address = ""};
-    Session *s = NULL;
+    Engine *e = r->worker->engine;
+    CronCommand *c = &r->command;
     if (!schedule_parse(str_from(r->job[SCHEDULE]), &(Schedule){0})) {
         return err_set(&r->err, ST_INVALID_PARAMETER_VALUE, "invalid schedule: %s", r->job[SCHEDULE]);
     }
@@ -150,9 +190,17 @@ static Status run_command(Run *r)
         return err_set(&r->err, ST_INVALID_AUTHORIZATION_SPECIFICATION,
                        "role \"%s\" does not exist or is not permitted to log in", r->job[USER]);
     }
-    atomic_store(&r->worker->pid, r->pid);
-    TRY(session_open(&r->cx, r->worker->engine, &options, &s));
-    return cron_disconnect(r->worker, s, run_as_owner(r, s), &r->err);
+    if (c->pid == 0) {
+        return err_set(&r->err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION,
+                       "group %u, which has database \"%s\", is not available", r->group, r->job[DATABASE]);
+    }
+    c->job = r->key.id;
+    c->user = r->job[USER];
+    c->database = r->job[DATABASE];
+    c->text = r->job[COMMAND];
+    c->login_role = (Oid)strtoul(r->job[LOGIN_ROLE], NULL, 10);
+    return r->group == cron_own_group(e) ? cron_execute(&r->cx, r->worker, c)
+                                         : cron_execute_in_group(&r->cx, e, r->group, c);
 }
 
 /* ---- the outcome ---- */
@@ -161,17 +209,17 @@ static Status record_outcome(Run *r, Status outcome)
 {
     Session *s = NULL;
     if (outcome != ST_OK) {
-        const int len = snprintf(r->message, sizeof r->message, "ERROR:  %s", r->err.message);
-        r->message[utf8_complete(r->message, len < MESSAGE_BYTES ? (size_t)len : MESSAGE_BYTES - 1)] = '\0';
+        const int len = snprintf(r->command.message, sizeof r->command.message, "ERROR:  %s", r->err.message);
+        r->command.message[utf8_complete(r->command.message, len < CRON_MESSAGE_BYTES ? (size_t)len : CRON_MESSAGE_BYTES - 1)] = '\0';
         log_line(r->worker->engine->log, LOG_WARNING, "cron job %" PRId64 " failed: %s", r->key.id, r->err.message);
         err_clear(&r->err);
-    } else if (logs_statements(r)) {
-        log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " completed: %s", r->key.id, r->message);
+    } else if (logs_statements(r->worker->engine)) {
+        log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " completed: %s", r->key.id, r->command.message);
     }
     if (r->id[0] == '\0') {
         return ST_OK;
     }
-    const char *const params[] = {outcome == ST_OK ? "succeeded" : "failed", r->message, r->id, NULL};
+    const char *const params[] = {outcome == ST_OK ? "succeeded" : "failed", r->command.message, r->id, NULL};
     TRY(cron_connect(r->worker, r->key.database, &r->err, &s));
     const Status st = cron_query(
         s, "UPDATE cron.job_run_details SET status = $1, return_message = $2, end_time = now() WHERE runid = $3",
@@ -182,7 +230,6 @@ static Status record_outcome(Run *r, Status outcome)
 static Status run_job(Run *r)
 {
     Session *s = NULL;
-    r->pid = engine_new_pid(r->worker->engine);
     TRY(cron_connect(r->worker, r->key.database, &r->err, &s));
     TRY(cron_disconnect(r->worker, s, read_and_record(r, s), &r->err));
     TRY(cron_stores_due_jobs(r->worker->engine) ? cron_due_take(r->worker, r->key, &r->err) : ST_OK);
@@ -209,6 +256,7 @@ void cron_run_main(void *run)
     Arena arena;
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&r.cx, &r.err, &e->budget, &arena);
+    r.cx.intr = &started->worker.intr;
     err_clear(&r.err);
     WatchedWork work;
     background_begin(&work, e, BACKGROUND_JOB, r.key.database, r.key.id);

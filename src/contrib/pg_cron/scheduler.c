@@ -7,8 +7,9 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
+#include "catalog/shard/database_owner.h"
 #include "contrib/pg_cron/cron.h"
-#include "session/cluster/links.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/engine/engine_int.h"
 #include "session/engine/paused_work.h"
 #include "session/services.h"
@@ -73,7 +74,7 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
         const Str name = cat_get_str(&row->values[pg_database_datname]);
         const bool is_template = row->values[pg_database_datistemplate].u8 != 0;
-        const CronDatabase database = {cat_get_oid(&row->values[pg_database_oid]), is_template,
+        const CronDatabase database = {cat_get_oid(&row->values[pg_database_oid]), catalog_group(v->catalog), is_template,
                                        !is_template && (search->only.len == 0 || str_eq(search->only, name))};
         bool is_installed = false;
         const Status st = cron_is_installed(cx, v, database.oid, &is_installed);
@@ -84,8 +85,7 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
     return ST_OK;
 }
 
-/* The caller ends *out with VEC_DONE, also after a failure. */
-static Status find_databases(Engine *e, Str only, Error *err, CronDatabases *out)
+Status cron_find_databases(Engine *e, Str only, Error *err, CronDatabases *out)
 {
     Search search = {only, {.budget = &e->budget}};
     const Status st = cron_transact(e, search_databases, &search, err, &(Lsn){0});
@@ -203,7 +203,7 @@ static void detach_copies(Loading *l, const CronDatabases *databases)
     Status st = ST_OK;
     for (size_t i = 0; i < l->jobs.n; i++) {
         Job *job = &l->jobs.v[i];
-        if (job->is_foreign && job->key.database != compared && databases->n > 1) {
+        if (job->is_foreign && job->key.database != compared) {
             compared = job->key.database;
             st = cron_detach_copies(&l->cron->worker, databases, compared, &l->err);
             if (st != ST_OK) {
@@ -241,7 +241,7 @@ static void load(Cron *c, Str only)
     CronDatabases databases;
     err_clear(&l.err);
     c->polls = false;
-    Status st = find_databases(e, only, &l.err, &databases);
+    Status st = cron_find_databases(e, only, &l.err, &databases);
     for (size_t i = 0; st == ST_OK && i < databases.n; i++) {
         l.database = databases.v[i].oid;
         st = databases.v[i].runs_jobs ? load_database(&l) : ST_OK;
@@ -329,9 +329,10 @@ static void note_intervals(Cron *c)
 /* ---- runs ---- */
 
 /* Its session may not be listed yet, so it is interrupted until it has ended. */
-static void end_worker(CronWorker *w)
+void cron_end_worker(CronWorker *w)
 {
     atomic_store(&w->is_stopping, true);
+    atomic_store(&w->intr, INTR_TERMINATE);
     while (!atomic_load(&w->is_done)) {
         const int32_t pid = atomic_load(&w->pid);
         (void)(pid != 0 && engine_interrupt(w->engine, pid, INTR_TERMINATE));
@@ -354,7 +355,7 @@ static void reap(Cron *c, bool all)
         if (stays) {
             c->runs.v[kept++] = run;
         } else {
-            end_worker(&run->worker);
+            cron_end_worker(&run->worker);
             mem_free(&c->worker.engine->budget, run, sizeof *run);
         }
     }
@@ -518,7 +519,7 @@ static Status start_if_installed(Ctx *cx, Engine *e)
     if (e->cron == NULL) {
         return ST_OK;
     }
-    Status st = find_databases(e, STR_LIT(""), cx->err, &databases);
+    Status st = cron_find_databases(e, STR_LIT(""), cx->err, &databases);
     st = st == ST_OK && databases.n > 0 ? start(e->cron, true, cx->err) : st;
     VEC_DONE(&databases);
     atomic_store(&e->cron->has_searched, st == ST_OK);
@@ -531,8 +532,7 @@ static Status start_if_installed(Ctx *cx, Engine *e)
 
 static Status prepare(Ctx *cx, Engine *e)
 {
-    if (!e->serves || !e->has_threads || crash_watch_pauses_all(e->crash_watch) ||
-        (e->links != NULL && e->links->here != GROUP_HOME)) {
+    if (!e->serves || !e->has_threads || crash_watch_pauses_all(e->crash_watch)) {
         return ST_OK;
     }
     Cron *c = mem_alloc0(&e->budget, sizeof *c);
@@ -561,7 +561,7 @@ static void stop(Engine *e)
     if (c != NULL && state == CRON_RUNNING) {
         atomic_store(&c->worker.is_stopping, true);
         os_unpark(&c->state, 1);
-        end_worker(&c->worker);
+        cron_end_worker(&c->worker);
     }
 }
 
@@ -582,6 +582,8 @@ const Contrib pg_cron_contrib = {
     .part.stop = stop,
     .part.release = release,
     .part.definitions_changed = look_again,
+    .part.service = WIDE_CRON,
+    .part.serve = cron_serve,
     .part.name_changed = cron_name_changed,
     .natives = (const Native[]){{"cron_job_changes", "", true, .run = cron_job_changes}, {0}},
 };

@@ -17,6 +17,7 @@
 #include "distributed/seed.h"
 #include "distributed/sequences.h"
 #include "distributed/sizes.h"
+#include "distributed/wide/wide.h"
 #include "distributed/write/write.h"
 
 static CallHandler *const HANDLERS[CALL_KINDS] = {
@@ -36,6 +37,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_STATISTICS] = sizes_serve,
     [CALL_ACTIVITY] = activity_serve,
     [CALL_HOME] = home_serve,
+    [CALL_CLUSTER_WIDE] = wide_serve,
     [CALL_ROUTINE] = call_serve,
     [CALL_SAMPLE] = samples_serve,
     [CALL_EVENTS] = events_serve,

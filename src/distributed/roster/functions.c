@@ -376,7 +376,9 @@ static Status refuse_own_locks(Ctx *cx, Session *s)
     bool holds = lock_held(owner, &members, LOCK_SHARE);
     CatColocation *all = NULL;
     uint32_t n = 0;
-    TRY(catalog_colocations(cx, &s->view, &all, &n));
+    if (s->view.database != 0) { /* otherwise it waits for a session whose database is placed in another group */
+        TRY(catalog_colocations(cx, &s->view, &all, &n));
+    }
     for (uint32_t i = 0; i < n && !holds; i++) {
         Oid *tables = NULL;
         uint32_t n_tables = 0;

@@ -127,7 +127,7 @@ static Status start_locked(Worker *w, Error *err)
 /* Sees to it that the worker begins another attempt. */
 static Status want_attempt(Engine *e, Oid database, Oid subscription, Error *err)
 {
-    if (!e->serves || !e->has_threads || (e->links != NULL && e->links->here != GROUP_HOME)) {
+    if (!e->serves || !e->has_threads) {
         return ST_OK;
     }
     Status st = ST_OK;

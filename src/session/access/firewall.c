@@ -8,9 +8,11 @@
 #include "catalog/upgrade/features.h"
 #include "parse/normalize.h"
 #include "session/access/setting_rights.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/core.h"
 #include "session/reuse.h"
 #include "settings/value.h"
+#include "txn/distributed.h"
 
 enum { CACHED_MAX = 2 * FIREWALL_STATEMENTS_MAX };
 
@@ -114,18 +116,13 @@ static Status add_locked(void *arg, Ctx *cx, CatView *v)
 }
 
 /*
- * Adds the statement to the role's allowlist durably, or warns that it cannot. The session gives up its run token
- * first, because it must not hold the mutex while it waits for a token that a waiter has.
+ * Adds the statement to the role's allowlist durably, if it can. The session gives up its run token first, because it
+ * must not hold the mutex while it waits for a token that a waiter has.
  */
-static Status learn(Session *s, Entry *e)
+static Status add_here(Session *s, Entry *e)
 {
     Ctx cx;
     Lsn gate;
-    if (engine_follows(s->engine)) {
-        session_notice(s, "WARNING", ST_WARNING, "Only the leader of a cluster learns statements.",
-                       "statement firewall did not learn this statement");
-        return ST_OK;
-    }
     ctx_init(&cx, &s->error, &s->budget, NULL);
     ctx_wait_begin(&s->cx, WAIT_NONE);
     mutex_lock(&s->engine->firewall.mutex);
@@ -133,15 +130,122 @@ static Status learn(Session *s, Entry *e)
     mutex_unlock(&s->engine->firewall.mutex);
     ctx_wait_end(&s->cx);
     TRY(st);
-    if (!e->is_allowed) {
-        session_notice(s, "WARNING", ST_WARNING,
-                       e->has_row ? "Another statement has its fingerprint." : "The role's list of statements is full.",
-                       "statement firewall did not learn this statement");
-    }
     return wal_wait(&s->cx, txn_store(s->engine->txns), gate);
 }
 
+static bool is_command(Str text)
+{
+    static const char *const words[] = {"BASE_BACKUP",     "CREATE_REPLICATION_SLOT", "DROP_REPLICATION_SLOT",
+                                        "IDENTIFY_SYSTEM", "READ_REPLICATION_SLOT",   "START_REPLICATION",
+                                        "TIMELINE_HISTORY"};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (text.len >= strlen(words[i]) && memcmp(text.p, words[i], strlen(words[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Allows a command if its role was created before commands could be learnt, and has not learnt one since. */
+static Status allow_older_role(void *arg, Ctx *cx, CatView *v)
+{
+    Entry *e = arg;
+    const int format = feature_format(FEATURE_LEARNT_COMMANDS);
+    const HeapValue role = cat_oid(e->role), formats[] = {cat_int4(format - 1), cat_int4(format)};
+    CatRow before, upgrade, creation;
+    CatRowSet learnt;
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[0], 1, &before));
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[1], 1, &upgrade));
+    TRY(cat_find_one(cx, v, rdb_role_role_index, &role, 1, &creation));
+    TRY(cat_find(cx, v, rdb_allowed_role_index, &role, 1, &learnt));
+    e->is_allowed = before.values != NULL && (upgrade.values == NULL || creation.values == NULL ||
+                                              (int64_t)creation.values[rdb_role_created_at].u64 <
+                                                  (int64_t)upgrade.values[rdb_upgrade_reached_at].u64);
+    for (uint32_t i = 0; i < learnt.n; i++) {
+        e->is_allowed &= !is_command(cat_get_str(&learnt.rows[i].values[rdb_allowed_statement]));
+    }
+    return ST_OK;
+}
+
+/* ---- the group that has the table (F4) ---- */
+
+/* The numbers are sent. */
+typedef enum Question { QUESTION_LOOK_UP = 1, QUESTION_ADD = 2, QUESTION_OLDER_ROLE = 3 } Question;
+
+/* The text of the statement follows. */
+typedef struct Asked {
+    uint64_t fingerprint;
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    Oid role;
+    uint32_t question;
+} Asked;
+
+typedef struct Answered {
+    uint8_t has_row, is_allowed;
+} Answered;
+
+static Status answer_here(Session *s, Question question, Entry *e)
+{
+    return question == QUESTION_ADD
+               ? add_here(s, e)
+               : engine_transact(&s->cx, s->engine, question == QUESTION_LOOK_UP ? look_up : allow_older_role, e, NULL);
+}
+
+static Status ask_home(Session *s, Question question, Entry *e)
+{
+    Asked asked = {.fingerprint = e->fingerprint, .role = e->role, .question = question};
+    Answered answered = {0};
+    StrBuf bytes;
+    memcpy(asked.digest, e->digest, sizeof asked.digest);
+    strbuf_init(&bytes, &s->budget);
+    strbuf_append(&bytes, &asked, sizeof asked);
+    if (question == QUESTION_ADD) {
+        strbuf_append(&bytes, e->text.p, e->text.len);
+    }
+    const WideRequest request = {.service = WIDE_ALLOWLIST, .patience = WIDE_REPEATS, .bytes = strbuf_str(&bytes)};
+    const Status st = bytes.failed ? ctx_nomem(&s->cx, bytes.len)
+                                   : wide_ask_fixed(&s->cx, s->engine, GROUP_HOME, &request, &answered, sizeof answered);
+    strbuf_done(&bytes);
+    e->has_row = answered.has_row != 0;
+    e->is_allowed = answered.is_allowed != 0;
+    return st;
+}
+
+/* The asker may have seen the commit of a transaction that deletes rows, which is only prepared here (F2). */
+Status statement_firewall_serve(Session *s, Str request, StrBuf *answer)
+{
+    Asked asked;
+    TRY(wide_take(&s->cx, &request, &asked, sizeof asked));
+    TRY(wide_check(&s->cx, asked.question >= QUESTION_LOOK_UP && asked.question <= QUESTION_OLDER_ROLE &&
+                               utf8_valid(request.p, request.len, NULL)));
+    Entry e = {.engine = s->engine, .role = asked.role, .text = request, .fingerprint = asked.fingerprint};
+    memcpy(e.digest, asked.digest, sizeof e.digest);
+    TRY(txn_await_definitions(&s->cx, s->engine->txns));
+    TRY(answer_here(s, (Question)asked.question, &e));
+    strbuf_append(answer, &(Answered){e.has_row, e.is_allowed}, sizeof(Answered));
+    return ST_OK;
+}
+
+static Status ask(Session *s, Question question, Entry *e)
+{
+    return session_defers_to_home(s) ? ask_home(s, question, e) : answer_here(s, question, e);
+}
+
 /* ---- a session's statement ---- */
+
+/* Adds the statement to the role's allowlist, or warns that it cannot. */
+static Status learn(Session *s, Entry *e)
+{
+    const char *obstacle = "Only the leader of a cluster learns statements.";
+    if (!engine_follows(s->engine)) {
+        TRY(ask(s, QUESTION_ADD, e));
+        obstacle = e->has_row ? "Another statement has its fingerprint." : "The role's list of statements is full.";
+    }
+    if (!e->is_allowed) {
+        session_notice(s, "WARNING", ST_WARNING, obstacle, "statement firewall did not learn this statement");
+    }
+    return ST_OK;
+}
 
 static Status describe(Session *s, Str text, Entry *out)
 {
@@ -168,7 +272,7 @@ static Status find_or_learn(Session *s, Entry *e, FirewallMode mode, uint64_t de
         e->is_allowed = true;
         return ST_OK;
     }
-    TRY(engine_transact(&s->cx, s->engine, look_up, e, NULL));
+    TRY(ask(s, QUESTION_LOOK_UP, e));
     TRY(!e->is_allowed && mode == FIREWALL_LEARN ? learn(s, e) : ST_OK);
     return !e->is_allowed || u64map_put(&cache->allowed, head, tail) ? ST_OK : ctx_nomem(&s->cx, sizeof tail);
 }
@@ -224,40 +328,6 @@ Status statement_firewall_admit(Session *s, Statement *st)
 
 /* ---- replication commands ---- */
 
-static bool is_command(Str text)
-{
-    static const char *const words[] = {"BASE_BACKUP",     "CREATE_REPLICATION_SLOT", "DROP_REPLICATION_SLOT",
-                                        "IDENTIFY_SYSTEM", "READ_REPLICATION_SLOT",   "START_REPLICATION",
-                                        "TIMELINE_HISTORY"};
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (text.len >= strlen(words[i]) && memcmp(text.p, words[i], strlen(words[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Allows a command if its role was created before commands could be learnt, and has not learnt one since. */
-static Status allow_older_role(void *arg, Ctx *cx, CatView *v)
-{
-    Entry *e = arg;
-    const int format = feature_format(FEATURE_LEARNT_COMMANDS);
-    const HeapValue role = cat_oid(e->role), formats[] = {cat_int4(format - 1), cat_int4(format)};
-    CatRow before, upgrade, creation;
-    CatRowSet learnt;
-    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[0], 1, &before));
-    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &formats[1], 1, &upgrade));
-    TRY(cat_find_one(cx, v, rdb_role_role_index, &role, 1, &creation));
-    TRY(cat_find(cx, v, rdb_allowed_role_index, &role, 1, &learnt));
-    e->is_allowed = before.values != NULL && (upgrade.values == NULL || creation.values == NULL ||
-                                              (int64_t)creation.values[rdb_role_created_at].u64 <
-                                                  (int64_t)upgrade.values[rdb_upgrade_reached_at].u64);
-    for (uint32_t i = 0; i < learnt.n; i++) {
-        e->is_allowed &= !is_command(cat_get_str(&learnt.rows[i].values[rdb_allowed_statement]));
-    }
-    return ST_OK;
-}
-
 Status statement_firewall_admit_command(Session *s, Str name)
 {
     const FirewallMode mode = (FirewallMode)session_role_limit(s, SETTING_statement_firewall);
@@ -268,7 +338,7 @@ Status statement_firewall_admit_command(Session *s, Str name)
     TRY(describe(s, name, &e));
     TRY(find_or_learn(s, &e, mode, engine_definitions(s->engine)));
     if (!e.is_allowed) {
-        TRY(engine_transact(&s->cx, s->engine, allow_older_role, &e, NULL));
+        TRY(ask(s, QUESTION_OLDER_ROLE, &e));
     }
     return e.is_allowed || mode == FIREWALL_LEARN ? ST_OK : refuse(s, &e);
 }

@@ -14,6 +14,7 @@
  *      raises that number when it commits.
  *  F3  Rows are inserted only under StatementFirewall.mutex, and only where there is none, so learning waits for no
  *      transaction.
+ *  F4  The sessions of a placed database use the table of the home group (session_defers_to_home).
  */
 #ifndef RDB_SESSION_FIREWALL_H
 #define RDB_SESSION_FIREWALL_H

@@ -75,7 +75,7 @@ static bool author_may_commit(const Session *s)
 const FnCall *hidden_rows_watch(const Session *s)
 {
     const bool is_automatic = session_is_automatic(s) || s->own->options.internal || s->sys.runs_live_query;
-    const bool crosses_groups = s->own->cluster.participant != NULL || s->engine->ranges != NULL;
+    const bool crosses_groups = session_is_participant(s) || !session_owns_database(s);
     return is_automatic || crosses_groups || author_may_commit(s) ? NULL : &WATCH_CALL;
 }
 

@@ -63,6 +63,17 @@ STATUS session_audit_action(Session *s, AuditClass cls, Str object);
  */
 STATUS session_audit_change(Session *s, AuditClass cls, Str object);
 
+/*
+ * While SessionCluster.audit_deputy points to this, a participant works for a client of another group. It records an
+ * action in this group's log under the client's name, and passes a change on to the client's session, whose transaction
+ * decides on it.
+ */
+typedef struct AuditDeputy {
+    const SessionOptions *client;
+    Status (*pass_change)(void *arg, AuditClass cls, Str object);
+    void *arg;
+} AuditDeputy;
+
 /* ---- files that are read without COPY ----
  *
  * `st` is the outcome of the reading. Both functions return it, or the failure to record a success.

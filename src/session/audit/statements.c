@@ -14,7 +14,8 @@ static const char succeeded[] = "00000", rolled_back[] = "40000";
 /* The statements that the engine writes for a worker are not recorded, but those of users' routines are. */
 static AuditClasses enabled(const Session *s)
 {
-    return s->own->options.internal && !s->own->frame->in_routine ? 0 : engine_audit_classes(s->engine);
+    const bool is_engines = s->own->options.internal && s->own->cluster.audit_deputy == NULL;
+    return is_engines && !s->own->frame->in_routine ? 0 : engine_audit_classes(s->engine);
 }
 
 /* ---- writing ---- */
@@ -48,6 +49,9 @@ static AuditRecord record_of(const SessionOptions *o, AuditClasses classes, cons
 
 static AuditRecord record_in_transaction(const Session *s, AuditClasses classes, const char *sqlstate)
 {
+    if (s->own->cluster.audit_deputy != NULL) {
+        return record_of(s->own->cluster.audit_deputy->client, classes, sqlstate);
+    }
     AuditRecord record = record_of(&s->own->options, classes, sqlstate);
     record.xid = s->txn != NULL ? txn_id(s->txn).v : 0;
     if (s->own->options.internal) { /* it has no client, and its login says nothing about whose code runs */
@@ -337,7 +341,8 @@ Status session_audit_action(Session *s, AuditClass cls, Str object)
 
 Status session_audit_change(Session *s, AuditClass cls, Str object)
 {
-    return record_event(s, cls, object, true);
+    const AuditDeputy *deputy = s->own->cluster.audit_deputy;
+    return deputy != NULL ? deputy->pass_change(deputy->arg, cls, object) : record_event(s, cls, object, true);
 }
 
 Status audit_work(Session *s, const char *object, const char *statement)

@@ -1,7 +1,9 @@
 /*
  * session/auth/credentials.c: each question about a token is a short transaction on the shared catalogs.
  */
+#include "session/auth/home_tokens.h"
 #include "session/core.h"
+#include "session/replica/engine_cluster.h"
 #include "session/replica/replica_int.h"
 #include "session/transaction/two_phase.h"
 
@@ -24,7 +26,7 @@ uint64_t engine_credentials_version(Engine *e)
 
 Bans *engine_bans(Engine *e)
 {
-    return &e->credentials.bans;
+    return e->cluster != NULL && e->cluster->bans != NULL ? e->cluster->bans : &e->credentials.bans;
 }
 
 HashGate *engine_hash_gate(Engine *e)
@@ -61,6 +63,9 @@ static Status find_token(void *arg, Ctx *cx, CatView *v)
 Status engine_token(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], EngineToken *out_token)
 {
     Question q = {.id = id};
+    if (tokens_are_elsewhere(e)) {
+        return home_token(cx, e, id, out_token);
+    }
     TRY(engine_transact(cx, e, find_token, &q, NULL));
     *out_token = q.answer;
     return ST_OK;
@@ -81,6 +86,9 @@ static Status find_key(void *arg, Ctx *cx, CatView *v)
 Status engine_token_key(Ctx *cx, Engine *e, uint64_t id, TokenKey *out_key, bool *out_found)
 {
     KeyQuestion q = {id, out_key, false};
+    if (tokens_are_elsewhere(e)) {
+        return home_token_key(cx, e, id, out_key, out_found);
+    }
     TRY(engine_transact(cx, e, find_key, &q, NULL));
     *out_found = q.found;
     return ST_OK;
@@ -104,6 +112,9 @@ Status engine_token_create(Ctx *cx, Engine *e, const CatTokenOrder *order, StrBu
 {
     Creation c = {order, out, out_claims};
     Lsn gate;
+    if (tokens_are_elsewhere(e)) {
+        return home_token_create(cx, e, order, out, out_claims);
+    }
     TRY(engine_transact(cx, e, create, &c, &gate));
     return wal_wait(cx, engine_store(e), gate);
 }
@@ -123,6 +134,9 @@ Status engine_token_revoke(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES])
     enum { TRIES = 100, PAUSE_US = 20 * 1000 };
     Question q = {.id = id};
     Lsn gate;
+    if (tokens_are_elsewhere(e)) {
+        return home_token_revoke(cx, e, id);
+    }
     Status st = engine_transact(cx, e, revoke_by_id, &q, &gate);
     for (unsigned i = 1; st == ST_LOCK_NOT_AVAILABLE && i < TRIES; i++) {
         err_clear(cx->err);
@@ -153,6 +167,9 @@ static Status renew(void *arg, Ctx *cx, CatView *v)
 Status engine_token_renew(Ctx *cx, Engine *e, const uint8_t id[TOKEN_ID_BYTES], int64_t lifetime_s)
 {
     Lsn gate = LSN_NONE;
+    if (tokens_are_elsewhere(e)) {
+        return home_token_renew(cx, e, id, lifetime_s);
+    }
     if (engine_follows(e)) {
         return ST_OK;
     }

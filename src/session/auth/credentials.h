@@ -1,6 +1,6 @@
 /*
  * session/auth/credentials.h: lets a server check, create and revoke tokens outside any session.
- * Times are seconds or microseconds since 1970.
+ * Times are seconds or microseconds since 1970. An engine outside the home group asks that group (home_tokens.h).
  */
 #ifndef RDB_SESSION_AUTH_CREDENTIALS_H
 #define RDB_SESSION_AUTH_CREDENTIALS_H
@@ -16,7 +16,7 @@
  */
 uint64_t engine_credentials_version(Engine *e);
 
-/* Returns the engine's table of clients that are banned after failed logins. */
+/* Returns the table of clients that are banned after failed logins. The engines of a node share one. */
 Bans *engine_bans(Engine *e);
 
 /* Returns the engine's limiter of concurrent password hashing. */

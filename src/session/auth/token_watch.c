@@ -51,6 +51,7 @@ static int64_t valid_until(Watch *w, const uint8_t token[TOKEN_ID_BYTES])
     }
     err_clear(&err);
     ctx_init(&cx, &err, &w->engine->budget, NULL);
+    cx.intr = &w->engine->credentials.stop;
     if (engine_token(&cx, w->engine, token, &found) != ST_OK) {
         log_error(w->engine->log, LOG_WARNING, &err, "checking the token of a session");
     } else if (!u64map_put(&w->known, key, (uint64_t)found.row.until_us)) {

@@ -19,6 +19,11 @@ typedef struct SessionCluster {
     _Atomic bool is_mobile;             /* it will leave when its transaction has ended (cluster/carry.h) */
     uint64_t mobile_at;                 /* Block.n_ended when that was last said */
     UsedGroups used_groups;
+    const struct AuditDeputy *audit_deputy; /* audit/audit.h; NULL unless it runs a function for another group */
+    struct {
+        struct CountsCache *cache; /* distributed/wide/statistics.c */
+        int64_t statement_us;      /* of the statement that has filled it; 0 = it is outdated */
+    } counts;
     struct {
         uint64_t definitions; /* Engine.definitions + 1 when `shards` was computed; 0 = never */
         uint64_t shards, told;

@@ -123,6 +123,7 @@ typedef struct Distribution {
     /* Runs a routine that the client's own statement calls (routine_invoke), possibly in another group. */
     Status (*invoke)(Session *s, const struct Invocation *call);
     const SysGroups *sys_groups;
+    const struct WideOps *wide; /* cluster/cluster_wide.h */
 
     /* ---- clients' sessions outside home, whose notifications pass through home ---- */
 

@@ -44,6 +44,8 @@ typedef struct ClusterGroupOps {
      * group has a leader.
      */
     uint32_t (*leaders_hash)(void *arg);
+    /* Calls `fn` for each engine of another group that serves clients on this node. The engine stays open meanwhile. */
+    Status (*each_engine)(void *arg, Status (*fn)(void *fn_arg, GroupId group, Engine *e), void *fn_arg);
 } ClusterGroupOps;
 
 /* Receives the rows of rdb_group. */

@@ -96,6 +96,7 @@ struct Engine {
     struct LocalGroups *local_groups;    /* of debug_groups; otherwise NULL */
     struct Participants *participants;   /* the sessions that serve other groups; NULL without links */
     struct Decisions *decisions;         /* of distributed transactions; NULL without links */
+    struct WideFunctions *wide_functions; /* the SQL functions that reach other groups; NULL without links */
     struct Partitioner *partitioner;     /* the partition manager; NULL unless the engine leads home */
     struct SequenceRanges *ranges;       /* that home has given to this group; NULL in home and without links */
     _Atomic bool is_follower;            /* read by engine_follows */

@@ -58,6 +58,10 @@ typedef struct EnginePart {
     Status (*name_changed)(Session *s, const NameChange *change); /* in the transaction of the definition */
     void (*session_ends)(Session *s);
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */
+
+    /* A WideService of the part's own, and its WideHandler (session/cluster/cluster_wide.h). */
+    unsigned service;
+    Status (*serve)(Session *s, Str request, StrBuf *answer);
 } EnginePart;
 
 /* Returns the engine's registry of functions, to which parts add theirs in STEP_REGISTER. */

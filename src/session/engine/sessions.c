@@ -1,6 +1,7 @@
 /*
  * session/engine/sessions.c: sessions by pid: for cancel requests, pg_stat_activity and shutdown.
  */
+#include "session/cluster/cluster_wide.h"
 #include "session/cluster/carry.h"
 #include "session/core.h"
 #include "session/replica/engine_cluster.h"
@@ -138,6 +139,17 @@ static void count_one_less(U64Map *counts, Oid oid)
     } else if (!u64map_put(counts, oid, n - 1)) {
         UNREACHABLE(); /* the key is there: nothing grows */
     }
+}
+
+Status role_sessions_serve(Session *s, Str request, StrBuf *answer)
+{
+    Oid role = 0;
+    TRY(wide_take(&s->cx, &request, &role, sizeof role));
+    mutex_lock(&s->engine->sessions_mutex);
+    const uint64_t n = count_of(&s->engine->role_counts, role);
+    mutex_unlock(&s->engine->sessions_mutex);
+    strbuf_append(answer, &n, sizeof n);
+    return ST_OK;
 }
 
 static Status check_limits(const Engine *e, const Session *s, const SessionLimits *limits, Error *err)

@@ -4,7 +4,9 @@
  */
 #include "catalog/rights/parameter.h"
 #include "catalog/upgrade/features.h"
+#include "session/cluster/cluster_wide.h"
 #include "session/cluster/config_ops.h"
+#include "session/cluster/distribution.h"
 #include "session/cluster/group_ops.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
@@ -100,11 +102,22 @@ static bool is_node(const Session *s)
     return s->engine->cluster != NULL && s->engine->cluster->config != NULL;
 }
 
+static bool wants_own_node(const Session *s)
+{
+    enum { ROUTE_LOCAL = 2 }; /* the number of the word in settings.def */
+    return setting_i64(s->settings, SETTING_cluster_route) == ROUTE_LOCAL;
+}
+
+/* Only the home group's leader can reach all nodes. */
+static bool goes_through_home(const Session *s)
+{
+    return session_defers_to_home(s) && !wants_own_node(s);
+}
+
 /* NULL if the session's changes reach all nodes. */
 static const char *why_only_here(const Session *s)
 {
-    enum { ROUTE_LOCAL = 2 }; /* the number of the word in settings.def */
-    if (setting_i64(s->settings, SETTING_cluster_route) == ROUTE_LOCAL) {
+    if (wants_own_node(s)) {
         return "The session has cluster_route = local.";
     }
     return feature_is_active(s->engine->catalog, FEATURE_SHARED_CONFIG)
@@ -146,9 +159,29 @@ static Status alter_everywhere(Session *s, SettingId id, Str value)
     return rewrite_file(s, id, value, false);
 }
 
+/* The request has the name, which is empty for RESET ALL, and then a zero byte and the value unless it is a RESET. */
+static Status alter_through_home(Session *s, Str name, Str value)
+{
+    StrBuf bytes;
+    strbuf_init(&bytes, &s->budget);
+    strbuf_append(&bytes, name.p, name.len);
+    if (value.p != NULL) {
+        strbuf_putc(&bytes, '\0');
+        strbuf_append(&bytes, value.p, value.len);
+    }
+    const WideRequest request = {.service = WIDE_ALTER_SYSTEM, .patience = WIDE_REPEATS, .bytes = strbuf_str(&bytes)};
+    const Status st = bytes.failed ? ctx_nomem(&s->cx, bytes.len) : distribution(s)->wide->call_home(s, &request, NULL);
+    strbuf_done(&bytes);
+    return st;
+}
+
 static Status alter(Session *s, SettingId id, Str value)
 {
-    TRY(session_audit_action(s, AUDIT_ADMIN, str_from(id != SETTING_COUNT ? setting_defs[id].name : "")));
+    const Str name = str_from(id != SETTING_COUNT ? setting_defs[id].name : "");
+    TRY(session_audit_action(s, AUDIT_ADMIN, name));
+    if (goes_through_home(s)) {
+        return alter_through_home(s, name, value);
+    }
     if (!is_node(s)) {
         return rewrite_file(s, id, value, false);
     }
@@ -168,6 +201,10 @@ static Status alter(Session *s, SettingId id, Str value)
 Status session_reload_configuration(Session *s)
 {
     Engine *e = s->engine;
+    if (goes_through_home(s)) {
+        const WideRequest request = {.service = WIDE_RELOAD, .patience = WIDE_REPEATS, .bytes = STR_LIT("")};
+        return distribution(s)->wide->call_home(s, &request, NULL);
+    }
     const bool is_everywhere = is_node(s) && why_only_here(s) == NULL;
     const Status st = is_everywhere ? e->cluster->config->reload(e->cluster->config_arg, &s->cx) : ST_OK;
     if (st != ST_OK) {
@@ -182,7 +219,21 @@ Status session_reload_configuration(Session *s)
     return ST_OK;
 }
 
+Status reload_serve(Session *s, Str request, StrBuf *answer)
+{
+    (void)request;
+    (void)answer;
+    return session_reload_configuration(s);
+}
+
 /* ---- the statement ---- */
+
+static Status reset_all(Session *s)
+{
+    return s->superuser
+               ? alter(s, SETTING_COUNT, (Str){0})
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "permission denied to perform ALTER SYSTEM RESET ALL");
+}
 
 static Status set_parameter(Session *s, SettingId id, Str value)
 {
@@ -207,11 +258,11 @@ Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
     StrBuf value;
     TRY(session_prevent_block(s, "ALTER SYSTEM"));
     TRY(session_prepare(s));
-    TRY(cluster_require_home(&s->cx, s->engine, "ALTER SYSTEM"));
+    if (!goes_through_home(s)) {
+        TRY(cluster_require_home(&s->cx, s->engine, "ALTER SYSTEM"));
+    }
     if (stmt->kind == AST_SET_RESET_ALL) {
-        return s->superuser ? alter(s, SETTING_COUNT, (Str){0})
-                            : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
-                                      "permission denied to perform ALTER SYSTEM RESET ALL");
+        return reset_all(s);
     }
     TRY(find_parameter(s, stmt->name, &id));
     if (stmt->kind != AST_SET_VALUE) {
@@ -224,4 +275,23 @@ Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
     }
     strbuf_done(&value);
     return st;
+}
+
+/* The caller has sent the warnings about the value. */
+Status alter_system_serve(Session *s, Str request, StrBuf *answer)
+{
+    const char *end = request.len > 0 ? memchr(request.p, '\0', request.len) : NULL;
+    const Str name = {request.p, end != NULL ? (size_t)(end - request.p) : request.len};
+    const Str value = end != NULL ? (Str){end + 1, request.len - name.len - 1} : (Str){0};
+    SettingId id = SETTING_COUNT;
+    (void)answer;
+    TRY(session_prepare(s));
+    if (name.len == 0) {
+        return reset_all(s);
+    }
+    TRY(find_parameter(s, name, &id));
+    if (value.p != NULL) {
+        TRY(check_value(s, id, value));
+    }
+    return alter(s, id, value);
 }

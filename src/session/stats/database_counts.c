@@ -183,7 +183,9 @@ static TableCounts read_table(void *arg, Oid relation)
 
 static void look_again(void *arg)
 {
-    ((Session *)arg)->own->changes.collected_us = 0;
+    SessionPrivate *own = ((Session *)arg)->own;
+    own->changes.collected_us = 0;
+    own->cluster.counts.statement_us = 0;
 }
 
 static uint64_t in_transaction(void *arg, Oid relation, RelationCount kind)

@@ -75,7 +75,7 @@ static void merge_times(StatementTimes *to, const StatementTimes *from)
     }
 }
 
-static void merge_sums(StatementSums *to, const StatementSums *from)
+void statement_sums_merge(StatementSums *to, const StatementSums *from)
 {
     merge_times(&to->executions, &from->executions);
     merge_times(&to->plans, &from->plans);
@@ -87,9 +87,9 @@ static void merge_sums(StatementSums *to, const StatementSums *from)
 
 static void merge(StatementEntry *entry, const StatementSums *sums, bool is_recent)
 {
-    merge_sums(&entry->sums, sums);
+    statement_sums_merge(&entry->sums, sums);
     if (is_recent) {
-        merge_sums(&entry->recent, sums);
+        statement_sums_merge(&entry->recent, sums);
     }
     entry->heat += (double)sums->executions.n;
 }

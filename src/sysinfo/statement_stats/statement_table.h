@@ -68,6 +68,8 @@ MUST_CHECK bool statement_buffer_add(StatementBuffer *b, const StatementKey *key
 
 /* Adds one execution's time, rows and counts to the sums. */
 void statement_sums_add(StatementSums *sums, const StatementUsage *usage);
+/* Adds the sums of other executions. */
+void statement_sums_merge(StatementSums *to, const StatementSums *from);
 /* Adds one duration to the count, total, minimum, maximum and sum of squares. */
 void statement_times_add(StatementTimes *times, uint64_t us);
 
