@@ -162,6 +162,9 @@ struct Catalog {
     Mutex sequences_mutex; /* RANK_CATALOG_CACHE: the map, and who is in it */
     U64Map sequences;      /* object id -> SequenceState */
     size_t sequences_trim_at;
+    Mutex watches_mutex; /* RANK_LEAF: the list, and what its watches have noted (shard/transfer/watch.h) */
+    struct CatWatch *watches;
+    _Atomic uint32_t n_watches;
     /* What purge asked for last: a catalog table, or another relation. Purge passes come one at a time. */
     CatTableNo purge_no;
     CatDatabase *purge_db;
@@ -348,6 +351,9 @@ STATUS storage_drop(Ctx *cx, CatView *v, Oid database, Oid relid, const CatRelat
 typedef struct SequenceState SequenceState;
 STATUS sequence_open(Ctx *cx, Catalog *c, ObjectRef object, SequenceState **out);
 void sequence_close(SequenceState *s);
+/* As catalog_sequence_state and catalog_sequence_set, without a relation and its bounds. */
+STATUS sequence_read(Ctx *cx, CatView *v, SequenceState *s, int64_t *out_last, bool *out_called);
+STATUS sequence_write(Ctx *cx, CatView *v, SequenceState *s, int64_t value, bool called);
 void sequences_done(Catalog *c); /* writes what the headers do not know yet: after a clean stop there are no gaps */
 STATUS sequence_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel);
 

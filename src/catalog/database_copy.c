@@ -259,6 +259,28 @@ Status database_copy(Ctx *cx, CatView *v, Oid template_db, Oid database)
     return st;
 }
 
+static Status create_tables(Ctx *cx, const Copy *c)
+{
+    for (unsigned no = 0; no < CAT_TABLE_COUNT; no++) {
+        if (!cat_table_defs[no].shared) {
+            TRY(database_create_table(cx, c->v->catalog, c->v->txn, c->to, (CatTableNo)no));
+        }
+    }
+    return database_each_storage(c->v->catalog, c->to, note_storage, &(NoteStorage){cx, c});
+}
+
+Status database_create_empty(Ctx *cx, CatView *v, Oid database)
+{
+    const Copy c = {.v = v, .to = mem_alloc0(v->catalog->budget, sizeof *c.to)};
+    if (c.to == NULL) {
+        return ctx_nomem(cx, sizeof *c.to);
+    }
+    c.to->oid = database;
+    const Status st = create_tables(cx, &c);
+    database_free(v->catalog, c.to);
+    return st;
+}
+
 Status catalog_database_has_storage(Ctx *cx, CatView *v, Oid database, bool *out_has)
 {
     CatRowSet stored;

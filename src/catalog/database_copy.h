@@ -24,4 +24,7 @@ struct CatStorage;
 /* Creates storage for a sequence whose next number is `value`, or the one after it if `called`. In sequence.c. */
 STATUS sequence_new_storage(Ctx *cx, CatView *v, int64_t value, bool called, struct CatStorage *out);
 
+/* Creates the catalog tables of a database without any row, not even the built-in ones. */
+STATUS database_create_empty(Ctx *cx, CatView *v, Oid database);
+
 #endif

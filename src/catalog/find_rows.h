@@ -15,6 +15,9 @@ typedef Status CatRowVisit(void *arg, Ctx *cx, const CatRow *row);
 STATUS cat_find_each(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRowVisit *visit,
                      void *arg);
 
+/* Does what cat_scan does for one page, numbered from 0. *out_more is false if the table ends before that page. */
+STATUS cat_scan_page(Ctx *cx, CatView *v, CatTableNo no, uint32_t page, CatRowVisit *visit, void *arg, bool *out_more);
+
 typedef struct CatOids {
     const Oid *v;
     unsigned n;

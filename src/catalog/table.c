@@ -16,6 +16,7 @@
 #include "catalog/rights/shared_depend.h"
 #include "catalog/shard/database_owner.h"
 #include "catalog/shard/oid_tape.h"
+#include "catalog/shard/transfer/watch.h"
 #include "storage/pool/damage.h"
 #include "txn/snapshot.h"
 #include "types/array/array.h"
@@ -511,7 +512,9 @@ static STATUS page_tids(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, u
     return st;
 }
 
-STATUS cat_scan(Ctx *cx, CatView *v, CatTableNo no, Status (*fn)(void *arg, Ctx *cx, const CatRow *row), void *arg)
+/* Visits the rows of the pages from `first` on and before `end`. */
+static STATUS scan_pages(Ctx *cx, CatView *v, CatTableNo no, uint32_t first, uint32_t end, CatRowVisit *fn, void *arg,
+                         bool *out_more)
 {
     const CatShape *s = &v->catalog->shapes[no];
     CatTable *tab;
@@ -526,7 +529,7 @@ STATUS cat_scan(Ctx *cx, CatView *v, CatTableNo no, Status (*fn)(void *arg, Ctx 
     Tid *tids = arena_alloc(&tmp, HEAP_SLOTS_MAX * sizeof *tids);
     st = tids != NULL ? ST_OK : ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof *tids);
     TxnFresh fresh = view_fresh(v);
-    for (uint32_t ordinal = 0; st == ST_OK && more; ordinal++) {
+    for (uint32_t ordinal = first; st == ST_OK && more && ordinal < end; ordinal++) {
         uint32_t n = 0;
         st = page_tids(cx, v, tab, s, ordinal, tids, &n, &more);
         for (uint32_t i = 0; st == ST_OK && i < n; i++) {
@@ -545,7 +548,19 @@ STATUS cat_scan(Ctx *cx, CatView *v, CatTableNo no, Status (*fn)(void *arg, Ctx 
     }
     view_fresh_end(v, fresh);
     arena_done(&tmp);
+    *out_more = more;
     return st;
+}
+
+STATUS cat_scan(Ctx *cx, CatView *v, CatTableNo no, Status (*fn)(void *arg, Ctx *cx, const CatRow *row), void *arg)
+{
+    bool more = false;
+    return scan_pages(cx, v, no, 0, UINT32_MAX, fn, arg, &more);
+}
+
+Status cat_scan_page(Ctx *cx, CatView *v, CatTableNo no, uint32_t page, CatRowVisit *visit, void *arg, bool *out_more)
+{
+    return scan_pages(cx, v, no, page, page + 1, visit, arg, out_more);
 }
 
 /* ---- writing ---- */
@@ -632,6 +647,7 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
 STATUS cat_insert(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
 {
     CatTable *tab;
+    TRY(watch_note_write(cx, v, no, NULL, values));
     Status st = note_object(cx, v, no, values, TAPE_INSERT);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
@@ -713,6 +729,7 @@ static STATUS update_row(Ctx *cx, CatView *v, CatTable *tab, CatTableNo no, cons
 STATUS cat_update(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const HeapValue *values)
 {
     CatTable *tab;
+    TRY(watch_note_write(cx, v, no, row->values, values));
     Status st = note_object(cx, v, no, row->values, TAPE_UPDATE);
     if (st == ST_OK) {
         st = note_object(cx, v, no, values, TAPE_UPDATE);
@@ -767,6 +784,7 @@ STATUS cat_delete(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row)
     CatTable *tab;
     TxnRowResult r;
     Tid tid;
+    TRY(watch_note_write(cx, v, no, row->values, NULL));
     Status st = note_object(cx, v, no, row->values, TAPE_DELETE);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);

@@ -41,6 +41,7 @@ static Status find_reasons(const FeedCapture *c, const CatRelation *rel, Reasons
         return ST_OK;
     }
     out->database = is_permanent_table(rel) && consumers_want(env->feed, env->view->database, 0);
+    out->named = consumers_want(env->feed, env->view->database, WANTED_EVERY_TABLE);
     out->secured = rel->row_security;
     TRY(add_reasons(c, rel->oid, out));
     TRY(table_ancestors(env->cx, env->view, rel, &ancestors, &n));

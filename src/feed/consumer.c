@@ -18,7 +18,7 @@ static const char *kind_name(FeedConsumerKind kind)
 {
     return kind == FEED_SLOT         ? "replication slot"
            : kind == FEED_PROJECTION ? "projection"
-           : kind == FEED_MOVE       ? "move of shards"
+           : kind == FEED_MOVE       ? "move"
                                      : "live query";
 }
 
@@ -59,8 +59,9 @@ static void set_entry(U64Map *map, uint64_t key, uint64_t value)
 static void count_wanted_locked(const FeedConsumer *c, bool wants)
 {
     U64Map *wanted = &c->feed->wanted;
+    const Oid unnamed = c->def.kind == FEED_MOVE ? WANTED_EVERY_TABLE : 0;
     for (uint32_t i = 0; i == 0 || i < c->def.n_tables; i++) {
-        const uint64_t key = table_key(c->def.database, c->def.n_tables > 0 ? c->def.tables[i] : 0);
+        const uint64_t key = table_key(c->def.database, c->def.n_tables > 0 ? c->def.tables[i] : unnamed);
         uint64_t n = 0;
         (void)u64map_get(wanted, key, &n);
         set_entry(wanted, key, wants ? n + 1 : n - 1);

@@ -31,7 +31,7 @@ typedef struct FeedConsumerDef {
     const char *name;
     Oid database;
     /* With their partitions and children, present and future. None: all permanent tables of users, and messages. */
-    const Oid *tables;
+    const Oid *tables; /* For FEED_MOVE, none also means the unlogged tables, and all values as if each were named. */
     uint32_t n_tables;
     bool durable; /* otherwise it ends with its last reference */
     /*

@@ -232,6 +232,7 @@ void descriptions_done(Feed *f);
 
 /* Returns whether a consumer names this table or, with `table` 0, the whole database. */
 bool consumers_want(Feed *f, Oid database, Oid table);
+enum { WANTED_EVERY_TABLE = 1 }; /* in place of a table: a move wants all tables of the database, with all values */
 /* Restores the durable consumers from rdb_consumer. */
 STATUS consumers_load(Ctx *cx, Feed *f, CatView *v);
 /* Saves the positions that have passed a stored commit; with `all`, every one that has moved. */

@@ -56,7 +56,8 @@ static Oid named_by(const FeedReader *r, const Described *d)
 {
     uint64_t unused = 0;
     if (r->wanted.count == 0) {
-        return d->is_permanent || r->takes_all ? d->table.oid : 0;
+        const bool is_move = r->query.consumer != NULL && feed_consumer_def(r->query.consumer)->kind == FEED_MOVE;
+        return d->is_permanent || r->takes_all || is_move ? d->table.oid : 0;
     }
     for (uint32_t i = 0; i <= d->table.n_ancestors; i++) {
         const Oid oid = i == 0 ? d->table.oid : d->table.ancestors[i - 1];

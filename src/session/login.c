@@ -61,7 +61,9 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     } else if (database.oid == 0) {
         return err_set(&s->error, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", o->database);
     }
-    TRY(ownership_admit_login(&s->cx, &s->view, &database));
+    if (!o->fills_hidden_copy) {
+        TRY(ownership_admit_login(&s->cx, &s->view, &database));
+    }
     s->session_role = s->role = s->own->login.role = role.oid;
     s->superuser = s->own->login.is_superuser = role.superuser;
     *out_database = database.oid;

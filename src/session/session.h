@@ -61,6 +61,7 @@ typedef struct SessionOptions {
     /* The login has met the CONNECTION LIMIT of its role or database, and tries once more after this call. NULL = it fails. */
     void (*make_room)(void *owner);
     bool internal;            /* the engine's own, not a client's: it is not audited */
+    bool fills_hidden_copy;   /* a worker of a move, in a database that another group owns */
     bool reports_before_undo; /* see session_undo_is_due */
     bool converts_text;       /* see client_text.h; without it, client_encoding cannot be set to need conversion */
 } SessionOptions;

@@ -51,7 +51,7 @@ static bool open_session(Visit *v, Engine *engine)
     /* A timeout tries cancelling, but could hide a wait without a bound. */
     const char *const settings[] = {"statement_timeout", v->is_patient ? "0" : "5s", "cluster_offload_cost", "-1"};
     const SessionOptions options = {.user = "postgres",
-                                    .database = "postgres",
+                                    .database = v->database != NULL ? v->database : "postgres",
                                     .pid = engine_new_pid(engine),
                                     .settings = settings,
                                     .n_settings = ARRAY_LEN(settings) / 2};

@@ -431,6 +431,10 @@ void inflict_fault(World *w)
 {
     const size_t i = w->frequent_fault != NULL && draw(w, 3) == 0 ? find_fault(w, w->frequent_fault) : draw_fault(w);
     machines_reap(w);
+    if (w->has_databases && draw(w, 2) == 0) { /* The fault then meets the move in some step. */
+        move_database(w);
+        os_sleep_us((int64_t)draw(w, 2500) * MS);
+    }
     FAULTS[i].inflict(w);
     os_sleep_us(draw_time_us(w));
 }

@@ -69,10 +69,8 @@ static void on_promoted(void *arg, Engine *engine, uint64_t term)
 }
 
 /* Visits come and go at every scheduling point, so the list is walked anew after each. */
-static void on_closing(void *arg, Engine *engine, NodeClosing how)
+void machine_end_visits(Machine *m, Engine *engine)
 {
-    Machine *m = arg;
-    (void)how;
     m->engine = NULL;
     while (m->visits != NULL) {
         Visit *v = m->visits;
@@ -88,6 +86,12 @@ static void on_closing(void *arg, Engine *engine, NodeClosing how)
         os_unpark(&v->intr, UINT_MAX);
         (void)(pid != 0 && engine_interrupt(engine, pid, INTR_TERMINATE));
     }
+}
+
+static void on_closing(void *arg, Engine *engine, NodeClosing how)
+{
+    (void)how;
+    machine_end_visits(arg, engine);
 }
 
 static void on_ended(void *arg)

@@ -18,14 +18,14 @@
 
 enum { RUN_SECONDS_MAX = 500, ENCRYPTED_ONE_IN = 4, EXIT_USAGE = 2 };
 
-static const char USAGE[] = "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--shards] [--fault NAME]"
-                            " [--plant NAME] [--verbose]\n";
+static const char USAGE[] = "usage: cluster_simulator [--seed FIRST] [--runs N] [--seconds S] [--shards | --databases]"
+                            " [--fault NAME] [--plant NAME] [--verbose]\n";
 
 typedef struct Options {
     uint64_t seed, runs;
     int64_t seconds; /* no run begins after that long; 0 = no limit */
     const char *plant, *fault;
-    bool has_shards, is_verbose;
+    bool has_shards, has_databases, is_verbose;
 } Options;
 
 /* What a child leaves for its parent. */
@@ -50,6 +50,9 @@ static void run_in_child(Simulator *s, uint64_t seed)
     world_init(&w, seed, is_encrypted ? s->key_file : NULL);
     w.first_disk = s->first[is_encrypted].first_disk;
     w.has_shards = s->options.has_shards;
+    if (s->options.has_databases) {
+        world_add_databases(&w);
+    }
     w.frequent_fault = s->options.fault;
     w.is_verbose = s->options.is_verbose;
     const unsigned switch_one_in = draw(&w, 2) == 0 ? 10 : 100;
@@ -115,7 +118,7 @@ static bool run_all(Simulator *s)
     for (; runs < o->runs && (runs == 0 || has_time(s)); runs++) {
         if (!passes(s, o->seed + runs)) {
             printf("# to see it: cluster_simulator --seed %" PRIu64 "%s%s%s --verbose\n", o->seed + runs,
-                   o->has_shards ? " --shards" : "", o->fault != NULL ? " --fault " : "",
+                   o->has_databases ? " --databases" : o->has_shards ? " --shards" : "", o->fault != NULL ? " --fault " : "",
                    o->fault != NULL ? o->fault : "");
             failures++;
             continue;
@@ -140,7 +143,8 @@ static bool parse_options(int argc, char **argv, Options *o)
         {"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
         {"seconds", required_argument, NULL, 't'}, {"plant", required_argument, NULL, 'p'},
         {"fault", required_argument, NULL, 'f'},   {"verbose", no_argument, NULL, 'v'},
-        {"shards", no_argument, NULL, 'g'},        {0},
+        {"shards", no_argument, NULL, 'g'},        {"databases", no_argument, NULL, 'd'},
+        {0},
     };
     *o = (Options){.seed = 1, .runs = 1};
     for (int c; (c = getopt_long(argc, argv, "", known, NULL)) != -1;) {
@@ -151,6 +155,7 @@ static bool parse_options(int argc, char **argv, Options *o)
         case 'p': o->plant = optarg; break;
         case 'f': o->fault = optarg; break;
         case 'g': o->has_shards = true; break;
+        case 'd': o->has_databases = true; break;
         case 'v': o->is_verbose = true; break;
         default: return false;
         }
@@ -181,6 +186,9 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < ARRAY_LEN(s.first); i++) {
         world_init(&s.first[i], 0, i == 1 ? s.key_file : NULL);
         s.first[i].has_shards = s.options.has_shards;
+        if (s.options.has_databases) {
+            world_add_databases(&s.first[i]);
+        }
         must(&s.first[i], sched_run(0, 100, make_first_disk, &s.first[i], NULL, NULL), NULL, "starting the scheduler");
     }
     return (s.options.plant != NULL ? find_plant(&s) : run_all(&s)) ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -2,12 +2,12 @@ cluster_tests = [] # it is the name of the unit tests of src/cluster too, which 
 
 # The deterministic simulator. `make cluster-sim` runs it for longer, and `make cluster-plants` with each planted bug.
 simulator_spies = []
-foreach name : ['entry_log_append', 'entry_log_close', 'entry_log_commit', 'entry_log_open', 'entry_log_set_vote',
-                'entry_log_sync', 'store_open']
+foreach name : ['cluster_node_start', 'entry_log_append', 'entry_log_close', 'entry_log_commit', 'entry_log_open',
+                'entry_log_set_vote', 'entry_log_sync', 'store_open']
   simulator_spies += '-Wl,--wrap=' + name
 endforeach
 simulator = executable('cluster_simulator', 'clients.c', 'faults.c', 'health.c', 'machines.c', 'main.c', 'progress.c',
-  'run.c', 'spies.c',
+  'run.c', 'spies.c', 'tenant.c',
   dependencies: engine_dep,
   link_args: simulator_spies,
 )
@@ -36,6 +36,7 @@ cluster_scripts = [
   'test_cluster_silence',
   'test_cluster_storage',
   'test_cluster_wide',
+  'test_database_moves',
 ]
 foreach name : cluster_scripts
   test('cluster' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'cluster', protocol: 'tap', timeout: 600)

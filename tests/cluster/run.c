@@ -86,6 +86,13 @@ void world_init(World *w, uint64_t seed, const char *key_file)
     }
 }
 
+void world_add_databases(World *w)
+{
+    w->has_shards = w->has_databases = true;
+    w->tenant.notes.budget = w->tenant.roles.budget = &w->hardware;
+    set(w, "cluster_spread_databases", "on");
+}
+
 static EngineOptions single_server(World *w, Vfs *vfs)
 {
     return (EngineOptions){.vfs = vfs, .budget = &w->memory, .settings = w->settings, .n_settings = w->setting_count};
@@ -105,6 +112,9 @@ void make_first_disk(void *world)
     must(w, engine_open(&options, &v.err, &engine), &v.err, "initialising");
     visit_adopt(&v, engine);
     must(w, make_tables(&v), &v.err, "making the tables");
+    if (w->has_databases) {
+        must(w, make_tenant(&v), &v.err, "making the tenant");
+    }
     visit_done(&v);
     engine_close(engine, true);
     vfs_free(vfs);
@@ -259,6 +269,9 @@ static void check_and_stop(World *w)
             chosen = chosen == NULL || draw(w, 2) == 0 ? m : chosen;
         }
     }
+    if (w->has_databases) {
+        check_tenant(w);
+    }
     for (Machine *m = w->machines; m < w->machines + MACHINES; m++) {
         machine_stop(m, END_POWER_CUT);
     }
@@ -290,7 +303,8 @@ void run_world(void *world)
 {
     World *w = world;
     Watchdog dog = {.world = w};
-    OsThread *watchdog = NULL, *clients[CLIENTS];
+    OsThread *watchdog = NULL, *clients[CLIENTS + TENANT_CLIENTS];
+    const unsigned n_clients = CLIENTS + (w->has_databases ? TENANT_CLIENTS : 0);
     must(w, os_thread_start("watchdog", watch, &dog, NULL, &watchdog), NULL, "starting a thread");
     must(w, simnet_new(&w->hardware, w->seed, NULL, &w->net), NULL, "making the network");
     for (unsigned number = 1; number <= MACHINES; number++) {
@@ -300,8 +314,8 @@ void run_world(void *world)
     w->machines[1].membership = w->machines[2].membership = WANTS_TOKEN;
     spies_watch(w);
     machine_start(&w->machines[0]);
-    for (unsigned i = 0; i < CLIENTS; i++) {
-        must(w, os_thread_start("client", client_main, w, NULL, &clients[i]), NULL, "starting a thread");
+    for (unsigned i = 0; i < n_clients; i++) {
+        must(w, os_thread_start("client", i < CLIENTS ? client_main : tenant_client_main, w, NULL, &clients[i]), NULL, "starting a thread");
     }
     settle(w);
     if (w->has_shards) {
@@ -315,7 +329,7 @@ void run_world(void *world)
     }
     settle(w);
     w->are_clients_done = true;
-    for (unsigned i = 0; i < CLIENTS; i++) {
+    for (unsigned i = 0; i < n_clients; i++) {
         os_thread_join(clients[i]);
     }
     check_and_stop(w);

@@ -16,7 +16,7 @@
 #define MS INT64_C(1000)
 #define SECONDS (1000 * MS)
 
-enum { MACHINES = 6, CLIENTS = 4, ACCOUNTS = 8, SETTINGS_MAX = 16 };
+enum { MACHINES = 6, CLIENTS = 4, TENANT_CLIENTS = 2, ACCOUNTS = 8, SETTINGS_MAX = 16 };
 
 typedef struct World World;
 
@@ -38,6 +38,7 @@ typedef struct Visit {
     _Atomic uint32_t intr;
     Ctx cx;
     Error err;
+    const char *database; /* NULL = postgres */
     bool is_patient;     /* its session has no statement_timeout */
     const char *running; /* the text of its statements; NULL = none */
     int64_t running_since_us;
@@ -70,11 +71,29 @@ typedef struct Machine {
 } Machine;
 
 typedef enum Outcome { UNKNOWN, ACKNOWLEDGED, ROLLED_BACK } Outcome;
+typedef VEC(Outcome) Outcomes; /* by the numbers of the commits */
+
+/* One start of a replica of a further group. */
+typedef struct Replica {
+    Machine seat;    /* only what visits use: its number is that of the replica's machine */
+    NodeHooks hooks; /* the node's own */
+    struct Replica *next;
+} Replica;
+
+/* The database that moves. */
+typedef struct Tenant {
+    Replica *replicas;
+    Outcomes notes, roles;
+    unsigned n_moves;
+    int64_t busy_until_us; /* its clients hardly pause before */
+    int64_t grant_at_us;   /* when one of them creates a role; 0 = never */
+} Tenant;
 
 struct World {
     uint64_t seed;
     bool is_verbose;
     bool has_shards;            /* accounts and receipts are distributed, so each node leads a group */
+    bool has_databases;         /* beside that, a database moves between the groups */
     const char *frequent_fault; /* a third of all faults; may be NULL */
     const SimDisk *first_disk;  /* a single server with the tables */
     const char *settings[2 * SETTINGS_MAX];
@@ -93,6 +112,8 @@ struct World {
     bool is_reshaping, are_clients_done;
     int64_t idle_until_us; /* the clients do nothing before */
 
+    Tenant tenant;
+
     U64Map leader_of_term, term_of_committed, digest_of_entry;
     U64Map group_of_log; /* by the address of an EntryLog; 0 = home */
 };
@@ -106,6 +127,7 @@ void note(const World *w, const char *fmt, ...) PRINTF_LIKE(2, 3); /* with --ver
 void must(const World *w, Status st, const Error *err, const char *doing);
 #define MUST_HAVE(allocated) ASSERT(allocated)
 
+void world_add_databases(World *w); /* after world_init */
 void world_init(World *w, uint64_t seed, const char *key_file);
 void make_first_disk(void *world); /* under sched_run; sets first_disk */
 void run_world(void *world);       /* likewise */
@@ -125,6 +147,7 @@ typedef enum Ending { END_ORDERLY, END_KILL, END_POWER_CUT } Ending;
 void machine_stop(Machine *m, Ending how); /* nothing if it is down */
 void machine_cut_power(Machine *m);        /* the first half of END_POWER_CUT, which takes no time */
 void machines_revive(World *w);            /* reaps, and starts all members */
+void machine_end_visits(Machine *m, Engine *engine); /* which is closing */
 /* Frees the nodes that have ended by themselves, if they had a reason. */
 void machines_reap(World *w);
 Machine *machine_that_leads(World *w); /* one that believes so; NULL = none */
@@ -147,6 +170,15 @@ void client_main(void *world);
 bool write_receipt(Visit *v); /* true if it was acknowledged */
 /* Compares the tables with what the clients were told, and leaves a digest of all rows in v->rows. */
 Status check_contents(Visit *v);
+
+/* ---- tenant.c ---- */
+
+Status make_tenant(Visit *v);
+/* Puts hooks in front of those of a further group's replica, so that clients can visit its engines. */
+void tenant_watch_replica(World *w, NodeOptions *io_options);
+void tenant_client_main(void *world);
+void move_database(World *w);
+void check_tenant(World *w);
 
 /* ---- progress.c ---- */
 

@@ -20,6 +20,7 @@ void spies_watch(World *w)
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): the linker's names */
 #define SPY(name) typeof(name) __real_##name, __wrap_##name
+SPY(cluster_node_start);
 SPY(entry_log_append);
 SPY(entry_log_close);
 SPY(entry_log_commit);
@@ -176,6 +177,15 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
     m->compared_index = bounds.base.index;
     note_synced(m, bounds.synced.index);
     return ST_OK;
+}
+
+Status __wrap_cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node)
+{
+    NodeOptions own = *options;
+    if (watched != NULL && watched->has_databases && options->entry != NULL) {
+        tenant_watch_replica(watched, &own);
+    }
+    return __real_cluster_node_start(&own, err, out_node);
 }
 
 /* The address may be used again by the founding of a group, which appends to a log that it has not opened. */

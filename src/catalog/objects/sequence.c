@@ -270,12 +270,16 @@ STATUS catalog_sequence_range(Ctx *cx, CatView *v, const CatRelation *rel, uint3
 STATUS catalog_sequence_set(Ctx *cx, CatView *v, const CatRelation *rel, int64_t value, bool called)
 {
     const CatSequence *q = rel->sequence;
-    SequenceState *s = q->state;
     if (value < q->min || value > q->max) {
         return err_set(cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE,
                        "setval: value %lld is out of bounds for sequence \"%s\" (%lld..%lld)", (long long)value,
                        rel->name, (long long)q->min, (long long)q->max);
     }
+    return sequence_write(cx, v, q->state, value, called);
+}
+
+STATUS sequence_write(Ctx *cx, CatView *v, SequenceState *s, int64_t value, bool called)
+{
     mutex_lock(&s->mutex);
     Status st = header_write(cx, v->catalog, s->object, value, called);
     if (st == ST_OK) {
@@ -292,7 +296,11 @@ STATUS catalog_sequence_set(Ctx *cx, CatView *v, const CatRelation *rel, int64_t
 
 STATUS catalog_sequence_state(Ctx *cx, CatView *v, const CatRelation *rel, int64_t *out_last, bool *out_called)
 {
-    SequenceState *s = rel->sequence->state;
+    return sequence_read(cx, v, rel->sequence->state, out_last, out_called);
+}
+
+STATUS sequence_read(Ctx *cx, CatView *v, SequenceState *s, int64_t *out_last, bool *out_called)
+{
     mutex_lock(&s->mutex);
     Status st = s->loaded ? ST_OK : header_read(cx, v->catalog, s);
     *out_last = s->last;

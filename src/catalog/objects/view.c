@@ -30,6 +30,7 @@ STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
     mutex_init(&c->databases_mutex, RANK_LEAF);
     mutex_init(&c->oid_mutex, RANK_CATALOG_CACHE);
     mutex_init(&c->sequences_mutex, RANK_CATALOG_CACHE);
+    mutex_init(&c->watches_mutex, RANK_LEAF);
     u64map_init(&c->sequences, budget);
     c->sequences_trim_at = 1024;
     u64map_init(&c->databases, budget);
@@ -88,6 +89,7 @@ void catalog_free(Catalog *c)
     mutex_done(&c->databases_mutex);
     mutex_done(&c->oid_mutex);
     mutex_done(&c->sequences_mutex);
+    mutex_done(&c->watches_mutex);
     mem_free(c->budget, c, sizeof *c);
 }
 

@@ -216,6 +216,7 @@ typedef struct Search {
     bool everywhere;
     SharedVisit *visit;
     void *arg;
+    CatView *v;
 } Search;
 
 static Status visit_if_sought(void *search, Ctx *cx, const SharedDependency *d)
@@ -225,10 +226,34 @@ static Status visit_if_sought(void *search, Ctx *cx, const SharedDependency *d)
     return d->role == s->role && d->type != SHARED_LABEL && is_in_reach ? s->visit(s->arg, cx, d) : ST_OK;
 }
 
+/* While a change of the owner is in doubt here, its part has the ownership lock, and the copy may be the one that counts. */
+static Status is_hidden_copy(Ctx *cx, CatView *v, Oid database, bool *out_is)
+{
+    const LockTag tag = catalog_ownership_tag(database);
+    CatDatabaseOwner row;
+    *out_is = false;
+    TRY(catalog_database_owner(cx, v, database, &row));
+    if (row.copy_group != catalog_group(v->catalog)) {
+        return ST_OK;
+    }
+    const Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ACCESS_SHARE, LOCK_TRY, -1);
+    if (st != ST_OK) {
+        return st == ST_WOULD_BLOCK ? ST_OK : st;
+    }
+    (void)lock_release(txn_lock_owner(v->txn), &tag, LOCK_ACCESS_SHARE);
+    TRY(catalog_database_owner(cx, v, database, &row));
+    *out_is = row.copy_group == catalog_group(v->catalog);
+    return ST_OK;
+}
+
+/* The rows of a hidden copy may be outdated. Its owner has those that count. */
 static Status visit_stored(void *search, Ctx *cx, const CatRow *row)
 {
+    CatView *v = ((const Search *)search)->v;
     const SharedDependency d = dependency_of_row(row->values);
-    return visit_if_sought(search, cx, &d);
+    bool is_hidden = false;
+    TRY(is_hidden_copy(cx, v, d.database, &is_hidden));
+    return is_hidden ? ST_OK : visit_if_sought(search, cx, &d);
 }
 
 static Status visit_derived(void *search, Ctx *cx, CatView *v)
@@ -251,7 +276,7 @@ static Status visit_derived_in(Ctx *cx, CatView *v, Oid database, Search *s)
 Status shared_depend_each(Ctx *cx, CatView *v, Oid role, bool everywhere, SharedVisit *visit, void *arg)
 {
     const HeapValue key[] = {cat_oid(cat_table_defs[CAT_pg_authid].oid), cat_oid(role)};
-    Search s = {role, v->database, everywhere, visit, arg};
+    Search s = {role, v->database, everywhere, visit, arg, v};
     Oid *databases = &s.database;
     uint32_t n_databases = v->database != 0;
     bool is_complete;

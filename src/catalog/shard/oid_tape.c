@@ -199,9 +199,18 @@ static uint64_t digest_of(const HeapValue *row)
     return h;
 }
 
+Status catalog_is_permanent_object(Ctx *cx, CatView *v, Oid class_id, const HeapValue *oid, bool *out_is)
+{
+    return is_permanent_object(cx, v, class_id, oid, out_is);
+}
+
 Status tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how)
 {
-    OidTape *tape = v->oid_tape;
+    return tape_note_row_in(cx, v, v->oid_tape, table, row, how);
+}
+
+Status tape_note_row_in(Ctx *cx, CatView *v, OidTape *tape, CatTableNo table, const HeapValue *row, TapeWrite how)
+{
     for (size_t i = 0; i < ARRAY_LEN(SCHEMA_OBJECTS); i++) {
         if (SCHEMA_OBJECTS[i].table != table) {
             continue;

@@ -53,5 +53,9 @@ STATUS catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid);
 typedef enum TapeWrite { TAPE_INSERT, TAPE_UPDATE, TAPE_DELETE } TapeWrite;
 /* Updates the tape's `wrote_permanent`, `made_temporary` and `digest` for a catalog row that is about to be written. */
 STATUS tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how);
+/* Does the same for a tape that is not the view's. */
+STATUS tape_note_row_in(Ctx *cx, CatView *v, OidTape *tape, CatTableNo table, const HeapValue *row, TapeWrite how);
+/* Sets *out_is to whether the object is permanent. That is false of a relation, type or function that has no row. */
+STATUS catalog_is_permanent_object(Ctx *cx, CatView *v, Oid class_id, const HeapValue *oid, bool *out_is);
 
 #endif

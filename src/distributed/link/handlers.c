@@ -6,6 +6,7 @@
 #include "distributed/call/call.h"
 #include "distributed/commit/commit.h"
 #include "distributed/databases/databases.h"
+#include "distributed/database_move/database_move.h"
 #include "distributed/define/definition.h"
 #include "distributed/events/events.h"
 #include "distributed/home/home.h"
@@ -33,6 +34,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_SEQUENCE] = sequence_serve,
     [CALL_SEED] = seed_serve,
     [CALL_MOVE] = move_serve,
+    [CALL_DATABASE_MOVE] = database_move_serve,
     [CALL_BACKUP] = backup_serve,
     [CALL_STATISTICS] = sizes_serve,
     [CALL_ACTIVITY] = activity_serve,

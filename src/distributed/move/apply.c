@@ -36,17 +36,24 @@ static const ExecReferences no_checks = {.changed = ignore_change, .moved = igno
 
 typedef struct Inserter {
     Session *session;
+    const BatchTarget *target;
     bool only_strays;
     Writer writer;
     HeapValue *rows;
     uint32_t n, n_max;
+    RowLocator *locator; /* of the table; NULL = none, and the next two are not used */
+    uint32_t hashes[INSERT_ROWS];
+    Tid tids[INSERT_ROWS];
 } Inserter;
 
 static Status flush(Inserter *in)
 {
     uint32_t n_done = 0;
     if (in->n > 0) {
-        TRY(write_insert(&in->writer, in->rows, in->n, NULL, &n_done));
+        TRY(write_insert(&in->writer, in->rows, in->n, in->locator != NULL ? in->tids : NULL, &n_done));
+    }
+    for (uint32_t i = 0; in->locator != NULL && i < in->n; i++) {
+        locator_add(in->locator, in->hashes[i], in->tids[i]);
     }
     in->n = 0;
     write_rest(&in->writer);
@@ -73,16 +80,20 @@ static Status refuse_own_rows(Inserter *in, const ImageSet *set)
     return ST_OK;
 }
 
-static Status write_images(Inserter *in, Txn *txn, ImageSet *set)
+static Status write_images(Inserter *in, ImageSet *set)
 {
     Session *s = in->session;
     const CatRelation *rel = in->writer.rel;
     in->n_max = MIN(set->n, INSERT_ROWS);
     TRY(write_rows(&in->writer, s->cx.arena, in->n_max, &in->rows));
     TRY(in->only_strays ? refuse_own_rows(in, set) : ST_OK);
-    TRY(images_delete(s, txn, rel, set));
+    TRY(images_delete(in->target, rel, set));
+    in->locator = in->target->locators != NULL ? locators_find(in->target->locators, rel->oid) : NULL;
     for (const ImageCount *c = set->v; c < set->v + set->n; c++) {
         for (int64_t left = c->count; left > 0; left--) {
+            if (in->locator != NULL) {
+                TRY(image_hash(&s->cx, c->image, &in->hashes[in->n]));
+            }
             TRY(row_image_take(&s->cx, rel, c->image, write_row(&in->writer, in->rows, in->n++)));
             TRY(in->n == in->n_max ? flush(in) : ST_OK);
         }
@@ -90,11 +101,15 @@ static Status write_images(Inserter *in, Txn *txn, ImageSet *set)
     return flush(in);
 }
 
-static Status write_table(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set)
+static Status write_table(const BatchTarget *target, const CatRelation *rel, ImageSet *set)
 {
-    Inserter in = {.session = s, .only_strays = txn != s->txn};
+    Session *s = target->session;
+    Inserter in = {.session = s, .target = target, .only_strays = target->txn != s->txn};
     ExecEnv env = session_exec_env(s);
-    env.txn = txn;
+    env.txn = target->txn;
+    if (target->locators != NULL) { /* The tables get the counts of the source. */
+        env.tally = NULL;
+    }
     env.records_reads = false;
     env.view = NULL;
     env.references = &no_checks;
@@ -102,7 +117,7 @@ static Status write_table(Session *s, Txn *txn, const CatRelation *rel, ImageSet
     env.capture = NULL;
     TRY(in.only_strays ? strays_check(s, rel) : ST_OK);
     Status st = write_open(&in.writer, &env, &s->budget, s->cx.arena, rel);
-    st = st == ST_OK ? write_images(&in, txn, set) : st;
+    st = st == ST_OK ? write_images(&in, set) : st;
     write_done(&in.writer);
     return st;
 }
@@ -161,14 +176,38 @@ static Status sum_up(Session *s, MoveMessage m, Parts *parts)
     return ST_OK;
 }
 
-static Status write_parts(Session *s, Txn *txn, Parts *parts)
+static Status write_parts(const BatchTarget *target, Parts *parts)
 {
+    Txn *txn = target->txn;
     const TxnFresh fresh = txn_fresh_begin(txn);
     Status st = ST_OK;
     for (size_t i = 0; st == ST_OK && i < parts->v.n; i++) {
-        st = write_table(s, txn, parts->v.v[i].rel, &parts->v.v[i].images);
+        st = write_table(target, parts->v.v[i].rel, &parts->v.v[i].images);
     }
     txn_fresh_end(txn, fresh);
+    return st;
+}
+
+static void parts_done(Parts *parts)
+{
+    for (size_t i = 0; i < parts->v.n; i++) {
+        catalog_release(parts->v.v[i].rel);
+    }
+    VEC_DONE(&parts->v);
+    u64map_done(&parts->by_table);
+}
+
+Status batch_write_hidden(const BatchTarget *target, MoveMessage batch)
+{
+    Session *s = target->session;
+    Parts parts = {.v = {.budget = &s->budget}};
+    ASSERT(target->locators != NULL && target->txn == s->txn);
+    u64map_init(&parts.by_table, &s->budget);
+    Status st = sum_up(s, batch, &parts);
+    if (st == ST_OK) {
+        st = write_parts(target, &parts);
+    }
+    parts_done(&parts);
     return st;
 }
 
@@ -180,13 +219,9 @@ static Status write_batch(Session *s, MoveMessage batch, bool is_of_strays)
     u64map_init(&parts.by_table, &s->budget);
     Status st = sum_up(s, batch, &parts);
     st = st == ST_OK && is_of_strays ? strays_begin(s, &txn) : st;
-    st = st == ST_OK ? write_parts(s, txn, &parts) : st;
+    st = st == ST_OK ? write_parts(&(BatchTarget){.session = s, .txn = txn}, &parts) : st;
     st = is_of_strays ? strays_end(s, locks, st) : st;
-    for (size_t i = 0; i < parts.v.n; i++) {
-        catalog_release(parts.v.v[i].rel);
-    }
-    VEC_DONE(&parts.v);
-    u64map_done(&parts.by_table);
+    parts_done(&parts);
     return st;
 }
 

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "distributed/database_move/tasks.h"
 #include "distributed/roster/cluster_sql.h"
 #include "distributed/move/partitioner_int.h"
 #include "session/worker.h"
@@ -38,7 +39,7 @@ static Status adopt_and_edit(void *arg, Ctx *cx, Roster *roster)
     return ST_OK;
 }
 
-static Status edit_roster(Ctx *cx, Engine *e, RosterEdit *edit, void *arg, Roster **out_roster, Lsn *out_gate)
+Status jobs_edit(Ctx *cx, Engine *e, RosterEdit *edit, void *arg, Roster **out_roster, Lsn *out_gate)
 {
     Editing editing = {e, edit, arg, out_roster != NULL ? ARENA_NEW(cx->arena, Roster) : NULL};
     if (out_roster != NULL && editing.copy == NULL) {
@@ -54,7 +55,7 @@ static Status edit_roster(Ctx *cx, Engine *e, RosterEdit *edit, void *arg, Roste
 Status jobs_read(Partitioner *p, Roster **out_roster)
 {
     Lsn gate;
-    return edit_roster(&p->cx, p->engine, NULL, NULL, out_roster, &gate);
+    return jobs_edit(&p->cx, p->engine, NULL, NULL, out_roster, &gate);
 }
 
 /* ---- kinds of jobs ---- */
@@ -78,7 +79,7 @@ bool jobs_need_partitioner(const Roster *r)
 {
     bool need = false;
     for (const RosterJob *job = r->jobs; job < r->jobs + r->job_count; job++) {
-        need |= is_running(job, JOB_REBALANCE) || is_running(job, JOB_MOVE) || awaits_shards(r, job);
+        need |= is_running(job, JOB_REBALANCE) || is_running(job, JOB_MOVE) || is_running(job, JOB_MOVE_DATABASE) || awaits_shards(r, job);
     }
     return need;
 }
@@ -110,8 +111,9 @@ Status partitioner_is_due(Ctx *cx, Engine *e, const Roster *roster, bool *out_is
     *out_is_due = false;
     if (e->partitioner != NULL) {
         TRY(layout_load(cx, e, &layout));
+        TRY(database_copies_exist(cx, e, out_is_due));
         const uint32_t n_nodes = count_nodes(e, roster, &layout);
-        *out_is_due = (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE ||
+        *out_is_due |= (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE ||
                       policy_convert(&layout, 0).kind != TASK_NONE;
     }
     return ST_OK;
@@ -149,7 +151,6 @@ static Status order_move(void *arg, Ctx *cx, Roster *r)
 {
     const int64_t now_us = os_wall_us();
     Order *order = arg;
-    uint32_t n_waiting = 0;
     for (RosterJob *job = r->jobs; job < r->jobs + r->job_count; job++) {
         const bool is_same =
             is_running(job, JOB_MOVE) && job->database == order->database && job->shard == order->shard;
@@ -159,9 +160,8 @@ static Status order_move(void *arg, Ctx *cx, Roster *r)
         }
         roster_end_job(is_same ? job : NULL, JOB_CANCELLED, now_us, "superseded by job %lld",
                        (long long)r->last_job + 1);
-        n_waiting += is_running(job, JOB_MOVE);
     }
-    if (n_waiting == ROSTER_MOVES_MAX) {
+    if (roster_moves_waiting(r) >= ROSTER_MOVES_MAX) {
         (void)err_set(cx->err, ST_CONFIGURATION_LIMIT, "%d moves of shards are waiting already", ROSTER_MOVES_MAX);
         err_hint(cx->err, "Call rustdb_cluster_wait() first.");
         return ST_CONFIGURATION_LIMIT;
@@ -179,7 +179,7 @@ static Status order_move(void *arg, Ctx *cx, Roster *r)
 static Status give_order(Ctx *cx, Engine *e, RosterEdit *edit, Order *order, int64_t *out_job)
 {
     Lsn gate = LSN_NONE;
-    TRY(edit_roster(cx, e, edit, order, NULL, &gate));
+    TRY(jobs_edit(cx, e, edit, order, NULL, &gate));
     TRY(engine_await_log(cx, e, gate));
     partitioner_wake(e);
     *out_job = order->job;
@@ -199,7 +199,7 @@ Status partitioner_order_move(Ctx *cx, Engine *e, Oid database, uint32_t shard, 
 /* ---- progress ---- */
 
 typedef struct Report {
-    const Partitioner *partitioner;
+    Partitioner *partitioner;
     char text[JOB_DETAIL_BYTES];
 } Report;
 
@@ -214,7 +214,7 @@ static bool is_moving(const ShardMove *move, const RosterJob *job)
 static Status write_report(void *arg, Ctx *cx, Roster *r)
 {
     const Report *report = arg;
-    const Partitioner *p = report->partitioner;
+    Partitioner *p = report->partitioner;
     RosterJob *rebalancing = p->is_rebalancing ? roster_rebalancing(r) : NULL;
     uint64_t rows = p->rows_copied;
     (void)cx;
@@ -224,11 +224,16 @@ static Status write_report(void *arg, Ctx *cx, Roster *r)
         rebalancing->progress.rows += rows;
         roster_note(rebalancing, "%s", report->text);
     }
+    p->is_cancelled = p->database_job != 0;
     for (RosterJob *job = r->jobs; job < r->jobs + r->job_count; job++) {
-        if (rebalancing != NULL && awaits_shards(r, job)) {
+        if (is_running(job, JOB_MOVE_DATABASE) && job->id == p->database_job) {
+            p->is_cancelled = false;
+            job->progress.rows += p->rows_copied;
+            roster_note(job, "%s", report->text);
+        } else if (rebalancing != NULL && awaits_shards(r, job)) {
             job->progress = rebalancing->progress;
             roster_note(job, "%s", report->text);
-        } else if (!p->is_rebalancing && is_running(job, JOB_MOVE) &&
+        } else if (!p->is_rebalancing && is_running(job, JOB_MOVE) && p->database_job == 0 &&
                    (p->move.database == 0 || is_moving(&p->move, job))) {
             job->progress.shards_done |= p->shards_moved > 0;
             job->progress.rows += rows;
@@ -254,7 +259,7 @@ void jobs_report(Partitioner *p, const char *fmt, ...)
     ctx_init(&cx, &unwanted, p->cx.budget, NULL);
     cx.intr = &p->intr;
     p->reported_us = os_monotonic_us();
-    if (edit_roster(&cx, p->engine, write_report, &report, NULL, &gate) == ST_OK) {
+    if (jobs_edit(&cx, p->engine, write_report, &report, NULL, &gate) == ST_OK) {
         p->shards_moved = 0;
         p->rows_copied = 0;
     }
@@ -329,6 +334,6 @@ Status jobs_settle(Partitioner *p, const ShardLayout *layout, const ShardNodes *
 {
     Settling settling = {p->engine, layout, nodes, os_wall_us(), (*io_roster)->last_job};
     Lsn gate = LSN_NONE;
-    TRY(edit_roster(&p->cx, p->engine, settle, &settling, io_roster, &gate));
+    TRY(jobs_edit(&p->cx, p->engine, settle, &settling, io_roster, &gate));
     return engine_await_log(&p->cx, p->engine, gate);
 }

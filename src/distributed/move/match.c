@@ -2,7 +2,7 @@
  * distributed/move/match.c: finding rows by all their values, to delete them.
  *
  * Equal rows cannot be told apart, so any of them will do and a table needs no key. An index only names candidates. The rows that no
- * index finds are looked for together, in one scan.
+ * index finds are looked for together, in one scan. In a database's hidden copy that scan fills a locator, which serves later batches.
  */
 #include "distributed/move/move_int.h"
 #include "types/portable_hash.h"
@@ -10,6 +10,7 @@
 enum {
     LOOKUP_TIDS = 64,
     CANDIDATES_MAX = 1024, /* in an index that is not unique; beyond it the scan is cheaper */
+    SMALL_TABLE_PAGES = 16, /* which need no locator */
 };
 
 /* ---- sets of images ---- */
@@ -29,13 +30,21 @@ Status images_init(Ctx *cx, uint32_t n_max, ImageSet *out_set)
     return ST_OK;
 }
 
-/* The slot of the image, or the empty one where it would be. */
-static Status find_slot(Ctx *cx, const ImageSet *set, Str image, uint32_t *out_slot)
+Status image_hash(Ctx *cx, Str image, uint32_t *out_hash)
 {
     FnCtx fx = {.cx = cx, .arena = cx->arena};
     uint64_t hash = 0;
     TRY(portable_hash_bytes(&fx, image, 0, &hash));
-    uint32_t slot = (uint32_t)hash & set->mask;
+    *out_hash = (uint32_t)hash;
+    return ST_OK;
+}
+
+/* The slot of the image, or the empty one where it would be. */
+static Status find_slot(Ctx *cx, const ImageSet *set, Str image, uint32_t *out_slot)
+{
+    uint32_t hash = 0;
+    TRY(image_hash(cx, image, &hash));
+    uint32_t slot = hash & set->mask;
     while (set->slots[slot] != 0 && !str_eq(set->v[set->slots[slot] - 1].image, image)) {
         slot = (slot + 1) & set->mask;
     }
@@ -59,6 +68,7 @@ Status images_add(Ctx *cx, ImageSet *set, Str image, int64_t count)
 
 typedef struct Search {
     Session *session;
+    const BatchTarget *target;
     ImageSet *set;
     uint64_t n_left;
     ShardScan scan;
@@ -67,19 +77,26 @@ typedef struct Search {
     StrBuf key, image;
 } Search;
 
-static Status delete_if_wanted(Search *search, Tid tid)
+/* Reads the image of a row into search->image. */
+static Status read_image(Search *search, Tid tid, bool *out_found)
 {
     Ctx *cx = search->scan.cx;
     const ArenaMark mark = arena_mark(cx->arena);
-    uint32_t slot = 0;
-    bool found = false;
-    TRY(shard_scan_fetch(&search->scan, tid, &found));
+    TRY(shard_scan_fetch(&search->scan, tid, out_found));
     strbuf_reset(&search->image);
-    if (found) {
+    if (*out_found) {
         row_image_put(&search->image, search->scan.rel, search->scan.row);
     }
     arena_rewind(cx->arena, mark);
-    TRY(search->image.failed ? ctx_nomem(cx, search->image.len) : ST_OK);
+    return search->image.failed ? ctx_nomem(cx, search->image.len) : ST_OK;
+}
+
+static Status delete_if_wanted(Search *search, Tid tid)
+{
+    Ctx *cx = search->scan.cx;
+    uint32_t slot = 0;
+    bool found = false;
+    TRY(read_image(search, tid, &found));
     TRY(find_slot(cx, search->set, strbuf_str(&search->image), &slot));
     const uint32_t at = search->set->slots[slot];
     if (!found || at == 0 || search->set->v[at - 1].count >= 0) {
@@ -153,10 +170,73 @@ static Status search_pages(Search *search)
                    scan->rel->name);
 }
 
+static Status search_locator(Search *search, RowLocator *locator, const ImageCount *c)
+{
+    uint32_t hash = 0;
+    Tid tid = TID_NONE;
+    TRY(ctx_poll(search->scan.cx));
+    TRY(image_hash(search->scan.cx, c->image, &hash));
+    for (LocatorCursor at = locator_seek(locator, hash); c->count < 0 && locator_next(&at, &tid);) {
+        const uint64_t n_left = search->n_left;
+        TRY(delete_if_wanted(search, tid));
+        if (search->n_left < n_left) {
+            locator_remove(&at);
+        }
+    }
+    return ST_OK;
+}
+
+static Status search_all_by_locator(Search *search, RowLocator *locator)
+{
+    for (const ImageCount *c = search->set->v; locator != NULL && c < search->set->v + search->set->n; c++) {
+        if (c->count < 0) {
+            TRY(search_locator(search, locator, c));
+        }
+    }
+    return ST_OK;
+}
+
+static Status fill_locator(Search *search, RowLocator *locator)
+{
+    ShardScan *scan = &search->scan;
+    bool exists = true;
+    for (uint32_t page = 0; exists && !locator_is_full(locator); page++) {
+        TRY(shard_scan_page(scan, page, &exists));
+        for (uint32_t i = 0; i < scan->n_tids; i++) {
+            uint32_t hash = 0;
+            bool found = false;
+            TRY(read_image(search, scan->tids[i], &found));
+            TRY(image_hash(scan->cx, strbuf_str(&search->image), &hash));
+            locator_add(locator, hash, scan->tids[i]);
+        }
+    }
+    return ST_OK;
+}
+
+/* A locator that lacks a row is outdated by a rollback, unless it had no room for all rows. */
+static Status search_by_new_locator(Search *search)
+{
+    const CatRelation *rel = search->scan.rel;
+    RowLocator *locator = locators_find(search->target->locators, rel->oid);
+    if (object_page_count(txn_table_object(rel->table)) <= SMALL_TABLE_PAGES) {
+        return ST_OK;
+    }
+    if (search->target->is_urgent) {
+        return ST_WOULD_BLOCK;
+    }
+    if (locator != NULL && locator_is_full(locator)) {
+        return ST_OK;
+    }
+    TRY(locators_renew(search->scan.cx, search->target->locators, rel->oid, &locator));
+    TRY(fill_locator(search, locator));
+    return search_all_by_locator(search, locator);
+}
+
 static Status search_all(Search *search, Txn *txn, const CatRelation *rel, const ShardSet *foreign)
 {
     Ctx *cx = &search->session->cx;
-    TRY(shard_scan_open(cx, txn, rel, rel->placement->key, foreign, &search->scan));
+    RowLocators *locators = search->target->locators;
+    TRY(shard_scan_open(cx, txn, rel, locators == NULL ? rel->placement->key : (int16_t)0, foreign, &search->scan));
     TRY(catalog_keys_open(cx, rel, &search->keys));
     search->wanted = ARENA_ARRAY(cx->arena, HeapValue, search->scan.n_physical + 1u);
     if (search->wanted == NULL) {
@@ -165,24 +245,35 @@ static Status search_all(Search *search, Txn *txn, const CatRelation *rel, const
     for (uint16_t i = 0; i < search->scan.n_physical; i++) {
         search->wanted[i] = heap_null();
     }
+    if (locators != NULL) {
+        TRY(search_all_by_locator(search, locators_find(locators, rel->oid)));
+    }
     for (const ImageCount *c = search->set->v; c < search->set->v + search->set->n; c++) {
         TRY(c->count < 0 ? search_indexes(search, c) : ST_OK);
+    }
+    if (locators != NULL && search->n_left > 0) {
+        TRY(search_by_new_locator(search));
     }
     return search->n_left > 0 ? search_pages(search) : ST_OK;
 }
 
-Status images_delete(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set)
+Status images_delete(const BatchTarget *target, const CatRelation *rel, ImageSet *set)
 {
-    Search search = {.session = s, .set = set};
+    Session *s = target->session;
+    Txn *txn = target->txn;
+    Search search = {.session = s, .target = target, .set = set};
+    ShardSet foreign = {0};
     for (uint32_t i = 0; i < set->n; i++) {
         search.n_left += set->v[i].count < 0 ? (uint64_t)-set->v[i].count : 0;
     }
     if (search.n_left == 0) {
         return ST_OK;
     }
-    TRY(txn != s->txn ? ST_OK : move_malformed(&s->cx)); /* only strays are deleted so */
-    const ShardSet foreign = shards_of_group(&rel->placement->colocation, session_group(s), false);
-    relation_count_change(table_changes_of(s, rel->oid), RELATION_DELETED, search.n_left);
+    TRY(txn != s->txn || target->locators != NULL ? ST_OK : move_malformed(&s->cx)); /* only copies are deleted so */
+    if (target->locators == NULL) {
+        foreign = shards_of_group(&rel->placement->colocation, session_group(s), false);
+        relation_count_change(table_changes_of(s, rel->oid), RELATION_DELETED, search.n_left);
+    }
     strbuf_init(&search.key, &s->budget);
     strbuf_init(&search.image, &s->budget);
     const Status st = search_all(&search, txn, rel, &foreign);

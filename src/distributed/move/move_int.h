@@ -10,6 +10,7 @@
 
 #include "feed/reader.h"
 #include "session/core.h"
+#include "distributed/move/locator.h"
 #include "distributed/move/message.h"
 
 /* The numbers are sent. */
@@ -76,6 +77,8 @@ MoveHandler move_op_fence; /* strays.c */
 /* One request after another, and their answers. */
 typedef struct MoveCall {
     Session *session;
+    CallKind kind;      /* CALL_MOVE, unless the caller changes it */
+    CallHandler *serve; /* the handler of `kind` */
     StrBuf request, answer;
 } MoveCall;
 
@@ -111,6 +114,7 @@ typedef struct Mover {
     Txn *batch;         /* between strays_begin and strays_end */
     U64Map last_pages;  /* table -> where the last search without an index has ended */
     bool has_barrier, has_shard_barriers;
+    struct DatabaseMover *database; /* NULL unless the session takes part in the move of a database */
 } Mover;
 
 /* Returns the session's Mover, which is created at its first use. */
@@ -193,6 +197,22 @@ STATUS strays_begin(Session *s, Txn **out_txn);
  */
 STATUS strays_end(Session *s, LockMark locks, Status st);
 
+/* ---- writing batches (apply.c) ---- */
+
+/* Where a batch is written. */
+typedef struct BatchTarget {
+    Session *session;
+    Txn *txn;
+    RowLocators *locators; /* NULL unless the session is in a database's hidden copy, all of whose rows may be deleted */
+    bool is_urgent;        /* with `locators`: others wait, so no large table may be read whole */
+} BatchTarget;
+
+/*
+ * Applies a batch to a hidden copy, in the session's transaction. Returns ST_WOULD_BLOCK without an error if the batch
+ * is urgent and needs a scan. The caller then rolls back.
+ */
+STATUS batch_write_hidden(const BatchTarget *target, MoveMessage batch);
+
 /* ---- rows by their images (match.c) ---- */
 
 /* A multiset of images. It lives in cx->arena. */
@@ -209,6 +229,9 @@ typedef struct ImageSet {
 /* Creates an empty multiset for at most `n_max` different images, in cx->arena. */
 STATUS images_init(Ctx *cx, uint32_t n_max, ImageSet *out_set);
 
+/* Computes the hash of an image, for sets and locators. */
+STATUS image_hash(Ctx *cx, Str image, uint32_t *out_hash);
+
 /* Adds `count`, which may be negative, to the count of an image. The image is not copied. */
 STATUS images_add(Ctx *cx, ImageSet *set, Str image, int64_t count);
 
@@ -216,6 +239,6 @@ STATUS images_add(Ctx *cx, ImageSet *set, Str image, int64_t count);
  * Deletes from the table as many rows of each image as its count is below 0; those counts become 0. Fails with
  * ST_INTERNAL if the table lacks one.
  */
-STATUS images_delete(Session *s, Txn *txn, const CatRelation *rel, ImageSet *set);
+STATUS images_delete(const BatchTarget *target, const CatRelation *rel, ImageSet *set);
 
 #endif

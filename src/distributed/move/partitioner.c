@@ -9,6 +9,7 @@
 
 #include "base/observe/metrics_text.h"
 #include "distributed/databases/databases.h"
+#include "distributed/database_move/tasks.h"
 #include "distributed/seed.h"
 #include "session/audit/audit.h"
 #include "distributed/move/partitioner_int.h"
@@ -77,7 +78,7 @@ Status partitioner_in_session(Partitioner *p, Oid database, PartitionWork *work,
     if (st == ST_OK) {
         ASSERT(s != NULL);
         session_enter(s);
-        session_running(s, task->map != NULL ? STR_LIT("moving shards") : STR_LIT("changing the groups"));
+        session_running(s, task->map != NULL ? STR_LIT("moving shards") : task->dbid != 0 ? STR_LIT("moving a database") : STR_LIT("changing the groups"));
         st = session_leave(s, SESSION_GUARDED(s, work(p, s, task)));
         err_copy(&p->error, session_error(s));
     }
@@ -115,6 +116,7 @@ void partitioner_set_stalled(Partitioner *p, bool is_stalled)
 
 static void publish_task(Partitioner *p, const PartitionTask *task)
 {
+    p->database_job = task->job;
     mutex_lock(&p->mutex);
     p->move = task->kind != TASK_MOVE
                   ? (ShardMove){0}
@@ -183,6 +185,12 @@ void partitioner_write_metrics(Engine *e, StrBuf *out)
                           (double)c.held_us / 1e6);
     metrics_write_gauge(out, "rustdb_shards_longest_block_seconds", "The longest of those times.",
                         (double)c.longest_hold_us / 1e6);
+    metrics_write_counter(out, "rustdb_databases_moved_total", "Databases that have changed their group.",
+                          (double)c.databases);
+    metrics_write_counter(out, "rustdb_databases_paused_seconds_total", "Time for which moves have paused databases.",
+                          (double)c.database_held_us / 1e6);
+    metrics_write_gauge(out, "rustdb_databases_longest_pause_seconds", "The longest of those pauses.",
+                        (double)c.longest_database_hold_us / 1e6);
 }
 
 /* ---- passes ---- */
@@ -243,6 +251,8 @@ static Status do_task(Partitioner *p, const PartitionTask *task, const Roster *r
         TRY(move_shards(p, task));
     } else if (task->kind == TASK_CONVERT) {
         TRY(conversions_run(p, task));
+    } else if (task->kind == TASK_MOVE_DATABASE || task->kind == TASK_DROP_COPY) {
+        TRY(database_jobs_do(p, task));
     } else if (task->kind != TASK_NONE) {
         TRY(partitioner_change_group(p, task, roster, &waits));
     }
@@ -277,7 +287,13 @@ static Status make_pass(Partitioner *p, int64_t *out_pause_us)
         return ST_OK;
     }
     TRY(jobs_settle(p, &layout, &nodes, &roster));
-    const PartitionTask task = choose_task(p, &layout, &nodes, roster);
+    PartitionTask of_database;
+    TRY(database_jobs_settle(p, &layout, &roster, &of_database));
+    PartitionTask task = choose_task(p, &layout, &nodes, roster);
+    const bool is_free = task.kind == TASK_NONE || task.kind == TASK_WAIT || task.kind == TASK_RETIRE;
+    if (is_free && of_database.kind != TASK_NONE) {
+        task = of_database;
+    }
     TRY(do_task(p, &task, roster, out_pause_us));
     if (task.kind == TASK_NONE && !jobs_need_partitioner(roster) && policy_convert(&layout, 0).kind == TASK_NONE) {
         p->definitions = definitions;

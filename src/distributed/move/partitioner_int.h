@@ -12,6 +12,8 @@ typedef struct PartitionCounts {
     uint32_t groups, shards_left; /* now */
     uint64_t shards, rows, failures;
     int64_t held_us, longest_hold_us; /* for which transactions had to wait at the tables */
+    uint64_t databases;               /* that have moved */
+    int64_t database_held_us, longest_database_hold_us;
     int64_t stalled_since_us;         /* monotonic; 0 = it makes progress, or has nothing to do */
 } PartitionCounts;
 
@@ -28,6 +30,7 @@ typedef struct Partitioner {
     OsThread *thread;
     _Atomic uint32_t intr, wakes;
     _Atomic bool has_shards, has_placed_databases;
+    _Atomic int64_t claimed_job; /* whose database is about to change its owner; 0 = none */
 
     Mutex mutex;
     int32_t pid; /* of its session; 0 = none */
@@ -48,6 +51,10 @@ typedef struct Partitioner {
     uint32_t shards_moved; /* since the last report, */
     uint64_t rows_copied;  /* likewise */
     int64_t reported_us;
+    int64_t database_job;         /* of the task, if that concerns a database; otherwise 0 */
+    bool is_cancelled;            /* that job has ended, as of the last report */
+    int64_t last_database_job;    /* for which a move was tried last, */
+    uint32_t n_database_failures; /* and how often that has failed for a lasting reason */
 } Partitioner;
 
 /* ---- partitioner.c ---- */
@@ -83,6 +90,12 @@ PartitionTask conversions_next(Partitioner *p, const ShardLayout *layout);
 STATUS conversions_run(Partitioner *p, const PartitionTask *task);
 
 /* ---- jobs.c ---- */
+
+/*
+ * Runs roster_transact with a roster that has been adopted. `edit` may be NULL. So may `out_roster`, which otherwise gets
+ * a copy of the result in cx->arena.
+ */
+STATUS jobs_edit(Ctx *cx, Engine *e, RosterEdit *edit, void *arg, Roster **out_roster, Lsn *out_gate);
 
 /* Reads the current roster into p->arena. */
 STATUS jobs_read(Partitioner *p, Roster **out_roster);

@@ -43,6 +43,8 @@ typedef enum TaskKind {
     TASK_MOVE,   /* `shards` of `map` go from `from` to `to` */
     TASK_TIDY,   /* `map` has strays */
     TASK_CONVERT, /* `database` becomes placed if it is common, and otherwise common */
+    TASK_MOVE_DATABASE, /* the database `dbid` goes from `from` to `to`, for `job` */
+    TASK_DROP_COPY,     /* `from` may have a hidden copy of `dbid`; `job` is the move that has left it, or 0 */
 } TaskKind;
 
 typedef struct PartitionTask {
@@ -54,6 +56,8 @@ typedef struct PartitionTask {
     ShardSet shards;
     uint32_t n_shards;
     GroupId from, to;
+    Oid dbid;
+    int64_t job;
 } PartitionTask;
 
 /* Returns whether the Raft groups differ from those that `n_nodes` nodes need, so that a rebalancing is due. */

@@ -2,6 +2,7 @@
  * distributed/move/serve.c: both ends of CALL_MOVE, and what a session keeps between calls.
  */
 #include "distributed/commit/commit.h"
+#include "distributed/database_move/database_move.h"
 #include "distributed/move/move_int.h"
 
 enum { CALL_ARENA_BYTES = 64 * 1024 };
@@ -75,6 +76,7 @@ void move_session_ends(Session *s)
     }
     barrier_remove(s);
     move_source_free(s, mover->source);
+    database_mover_free(s, mover->database);
     u64map_done(&mover->last_pages);
     mem_free(&s->budget, mover, sizeof *mover);
     s->own->cluster.mover = NULL;
@@ -85,6 +87,8 @@ void move_session_ends(Session *s)
 void move_call_init(MoveCall *call, Session *s)
 {
     call->session = s;
+    call->kind = CALL_MOVE;
+    call->serve = move_serve;
     strbuf_init(&call->request, &s->budget);
     strbuf_init(&call->answer, &s->budget);
 }
@@ -119,8 +123,8 @@ Status move_call_groups(MoveCall *call, const GroupList *groups, unsigned flags)
     const bool has_own = group_list_has(groups, session_group(s));
     TRY(call->request.failed ? ctx_nomem(&s->cx, request.len) : ctx_poll(&s->cx));
     strbuf_reset(&call->answer);
-    TRY(has_own ? move_serve(s, request, &call->answer) : ST_OK);
-    return groups->n > (has_own ? 1u : 0u) ? remote_call(s, groups, CALL_MOVE, flags, request, take_answer, call)
+    TRY(has_own ? call->serve(s, request, &call->answer) : ST_OK);
+    return groups->n > (has_own ? 1u : 0u) ? remote_call(s, groups, call->kind, flags, request, take_answer, call)
                                            : ST_OK;
 }
 

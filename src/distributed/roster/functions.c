@@ -7,6 +7,7 @@
 
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/config/report.h"
+#include "distributed/database_move/database_move.h"
 #include "session/audit/audit.h"
 #include "session/cluster/group_ops.h"
 #include "distributed/roster/cluster_sql.h"
@@ -263,6 +264,46 @@ CLUSTER_FN(move_shard)
                                   vec_at(call->out, call->row));
 }
 
+/* ---- orders for databases ---- */
+
+/* Any group takes these orders, because the client's database may be in any. */
+static Status find_database_to_move(const Call *call, CatObject *out_database)
+{
+    Ctx *cx = call->fx->cx;
+    Session *s = call->s;
+    const Str name = strview_str(argument(call, 0));
+    TRY(must_have_role(call, ROLE_ADMINISTRATOR));
+    if (session_group(s) == GROUP_HOME) {
+        TRY(must_have_groups(call));
+    }
+    TRY(catalog_object_named(cx, &s->view, CAT_DATABASE, 0, name, out_database));
+    return out_database->oid != 0
+               ? ST_OK
+               : err_set(cx->err, ST_INVALID_CATALOG_NAME, "database \"%.*s\" does not exist", (int)name.len, name.p);
+}
+
+CLUSTER_FN(move_database)
+{
+    const int32_t group = *(const int32_t *)argument(call, 1);
+    char object[sizeof "database  to group -2147483648" + CAT_NAME_MAX];
+    CatObject database = {0};
+    TRY(find_database_to_move(call, &database));
+    TRY(must_take_shards(call->fx->cx, &call->s->view, group));
+    (void)snprintf(object, sizeof object, "database %s to group %d", database.name, group);
+    TRY(begin_order(call, object));
+    return database_move_order(call->s, database.oid, (GroupId)group, vec_at(call->out, call->row));
+}
+
+CLUSTER_FN(cancel_move)
+{
+    char object[sizeof "database " + CAT_NAME_MAX];
+    CatObject database = {0};
+    TRY(find_database_to_move(call, &database));
+    (void)snprintf(object, sizeof object, "database %s", database.name);
+    TRY(begin_order(call, object));
+    return database_move_cancel(call->s, database.oid, vec_at(call->out, call->row));
+}
+
 /* ---- rustdb_cluster_wait ---- */
 
 /* The jobs that had ended before the wait began do not concern it. */
@@ -302,6 +343,18 @@ static Status job_failed(Ctx *cx, const RosterJob *job)
                          (long long)job->id, job_kind_name(job->kind), job->detail);
 }
 
+/* The move would wait for this transaction for ever. */
+static Status refuse_own_move(Ctx *cx, Session *s, Roster *r)
+{
+    const RosterJob *job = roster_database_move(r, s->view.database);
+    if (job == NULL || job->group == session_group(s)) {
+        return ST_OK;
+    }
+    (void)err_set(cx->err, ST_OBJECT_IN_USE, "cannot wait in the database that job %lld moves", (long long)job->id);
+    err_hint(cx->err, "Call rustdb_cluster_wait() in the database postgres.");
+    return ST_OBJECT_IN_USE;
+}
+
 static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
 {
     ClusterSurvey survey;
@@ -322,7 +375,7 @@ static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
         TRY(job->state == JOB_FAILED && is_watched(w, job) ? job_failed(cx, job) : ST_OK);
     }
     *out_roster = r;
-    return ST_OK;
+    return refuse_own_move(cx, s, r);
 }
 
 /* The step to a new format has no job (cluster/node/format.c). */
@@ -450,6 +503,8 @@ Status cluster_sql_register(Registry *registry, Error *err)
         {.src = "rustdb_node_id", .kernel = node_id, .flags = FN_READS_SESSION},
         {.src = "rustdb_rebalance", .kernel = rebalance},
         {.src = "rustdb_move_shard", .kernel = move_shard},
+        {.src = "rustdb_move_database", .kernel = move_database},
+        {.src = "rustdb_cancel_move", .kernel = cancel_move},
     };
     cluster_views_register(registry);
     config_view_register(registry);

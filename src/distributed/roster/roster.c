@@ -21,8 +21,9 @@ const char *job_kind_name(JobKind kind)
                                         [JOB_REPLACE] = "replace",
                                         [JOB_SWITCHOVER] = "switchover",
                                         [JOB_REBALANCE] = "rebalance",
-                                        [JOB_MOVE] = "move"};
-    return kind >= JOB_ADD && kind <= JOB_MOVE ? names[kind] : "unknown";
+                                        [JOB_MOVE] = "move",
+                                        [JOB_MOVE_DATABASE] = "move database"};
+    return kind >= JOB_ADD && kind <= JOB_MOVE_DATABASE ? names[kind] : "unknown";
 }
 
 const char *job_state_name(JobState state)
@@ -151,8 +152,17 @@ RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_
 
 RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us)
 {
-    ASSERT(kind == JOB_MOVE || (kind == JOB_REBALANCE && roster_rebalancing(r) == NULL));
+    ASSERT(kind == JOB_MOVE || kind == JOB_MOVE_DATABASE || (kind == JOB_REBALANCE && roster_rebalancing(r) == NULL));
     return append_job(r, kind, 0, now_us);
+}
+
+uint32_t roster_moves_waiting(const Roster *r)
+{
+    uint32_t n = 0;
+    for (const RosterJob *job = r->jobs; job < r->jobs + r->job_count; job++) {
+        n += job->state == JOB_RUNNING && (job->kind == JOB_MOVE || job->kind == JOB_MOVE_DATABASE);
+    }
+    return n;
 }
 
 PRINTF_LIKE(2, 0) static void set_detail(RosterJob *job, const char *fmt, va_list arguments)

@@ -50,8 +50,9 @@ typedef enum JobKind {
     JOB_REMOVE = 5,
     JOB_REPLACE = 6, /* removes a voter that has been down for cluster_replace_after */
     JOB_SWITCHOVER = 7,
-    JOB_REBALANCE = 8, /* this and the next have no node */
+    JOB_REBALANCE = 8, /* this and the following have no node */
     JOB_MOVE = 9,
+    JOB_MOVE_DATABASE = 10,
 } JobKind;
 
 typedef enum JobState { JOB_RUNNING = 1, JOB_DONE = 2, JOB_FAILED = 3, JOB_CANCELLED = 4 } JobState;
@@ -92,7 +93,7 @@ typedef struct RosterJob {
     JobState state;
     int64_t started_us, ended_us;    /* ended_us is 0 while it runs */
     char detail[JOB_DETAIL_BYTES];   /* what it waits for, or how it has ended */
-    uint32_t database, shard, group; /* of JOB_MOVE */
+    uint32_t database, shard, group; /* of JOB_MOVE; a JOB_MOVE_DATABASE has no shard */
     JobProgress progress;
 } RosterJob;
 
@@ -134,10 +135,13 @@ RosterJob *roster_rebalancing(Roster *r);
 RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us);
 
 /*
- * Starts a JOB_REBALANCE or a JOB_MOVE, and returns it. It cancels no job; the caller enforces the limits on how many
+ * Starts a job that has no node, and returns it. It cancels no job; the caller enforces the limits on how many
  * may run. Earlier pointers to jobs become invalid.
  */
 RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us);
+
+/* Returns how many moves of shards and databases wait or run. */
+uint32_t roster_moves_waiting(const Roster *r);
 
 /* Sets the job's detail text. `job` may be NULL. */
 void roster_note(RosterJob *job, const char *fmt, ...) PRINTF_LIKE(2, 3);

@@ -133,7 +133,7 @@ static Status load_jobs(Ctx *cx, CatView *v, Roster *r)
         job->progress = (JobProgress){.shards_done = row[rdb_cluster_job_shards_done].u32,
                                       .shards_total = row[rdb_cluster_job_shards_total].u32,
                                       .rows = row[rdb_cluster_job_rows_copied].u64};
-        if (job->kind == JOB_MOVE) {
+        if (job->kind == JOB_MOVE || job->kind == JOB_MOVE_DATABASE) {
             job->database = row[rdb_cluster_job_dbid].u32;
             job->shard = row[rdb_cluster_job_shard].u32;
             job->group = row[rdb_cluster_job_group_id].u32;
@@ -268,7 +268,7 @@ static bool progress_equal(const JobProgress *a, const JobProgress *b)
 static Status save_job(Ctx *cx, CatView *v, const RosterJob *job)
 {
     const JobProgress *p = &job->progress;
-    const bool is_move = job->kind == JOB_MOVE;
+    const bool is_move = job->kind == JOB_MOVE || job->kind == JOB_MOVE_DATABASE;
     const HeapValue row[] = {[rdb_cluster_job_id] = heap_i64(job->id),
                              [rdb_cluster_job_kind] = cat_int4((int32_t)job->kind),
                              [rdb_cluster_job_node] = cat_int4((int32_t)job->node),

@@ -162,7 +162,9 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
         const StrView kind = view_of(job_kind_name(job->kind)), word = view_of(job_state_name(job->state));
         const StrView detail = view_of(job->detail);
         const int64_t started_us = job->started_us - EPOCH_2000_US, ended_us = job->ended_us - EPOCH_2000_US;
-        const bool is_move = job->kind == JOB_MOVE, has_progress = job->node == 0 || job->progress.shards_total > 0;
+        const bool is_move = job->kind == JOB_MOVE || job->kind == JOB_MOVE_DATABASE;
+        const bool has_progress = job->node == 0 || job->progress.shards_total > 0;
+        const bool has_shards = has_progress && job->kind != JOB_MOVE_DATABASE;
         const void *cells[] = {&job->id,
                                &kind,
                                job->node != 0 ? &job->node : NULL,
@@ -171,10 +173,10 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
                                &started_us,
                                job->state != JOB_RUNNING ? &ended_us : NULL,
                                is_move ? &job->database : NULL,
-                               is_move ? &job->shard : NULL,
+                               job->kind == JOB_MOVE ? &job->shard : NULL,
                                is_move ? &job->group : NULL,
-                               has_progress ? &job->progress.shards_done : NULL,
-                               has_progress ? &job->progress.shards_total : NULL,
+                               has_shards ? &job->progress.shards_done : NULL,
+                               has_shards ? &job->progress.shards_total : NULL,
                                has_progress ? &job->progress.rows : NULL};
         TRY(srf_add(fx, state, cells));
     }

@@ -6,6 +6,7 @@
  */
 #include "incremental/projection/hub.h"
 
+#include "catalog/shard/database_owner.h"
 #include "session/engine/paused_work.h"
 #include "session/worker.h"
 #include "txn/outcome.h"
@@ -34,7 +35,7 @@ static void close_session(HubWorker *w)
     (void)publish_session(w, 0, 0);
 }
 
-/* ST_END: the database takes no connections, or does not exist. */
+/* ST_END: the database takes no connections, does not exist, or is in another group. */
 static Status open_session(Ctx *cx, HubWorker *w, Oid database)
 {
     /* If a worker's commit is lost, the worker simply repeats the pass. */
@@ -42,7 +43,7 @@ static Status open_session(Ctx *cx, HubWorker *w, Oid database)
                                     WORKER_SETTINGS("lock_timeout", "20", "synchronous_commit", "off")};
     close_session(w);
     const Status st = session_open_worker(w->hub->engine, database, &options, cx->err, &w->session);
-    if (st == ST_INVALID_CATALOG_NAME) {
+    if (st == ST_INVALID_CATALOG_NAME || st == ST_CANNOT_CONNECT_NOW) {
         err_clear(cx->err);
         return ST_END;
     }
@@ -83,7 +84,9 @@ static Status find_origin(void *arg, Ctx *cx, CatView *v)
     CatObject database = {0};
     o->is_pending = o->job->creator.v != 0 && txn_outcome(v->txn, o->job->creator) == OUTCOME_RUNNING;
     TRY(catalog_object(cx, v, CAT_DATABASE, o->job->entry->database, &database));
-    o->has_database = database.oid != 0;
+    bool is_absent = false;
+    TRY(catalog_database_is_absent(cx, v, o->job->entry->database, &is_absent));
+    o->has_database = database.oid != 0 && !is_absent;
     return ST_OK;
 }
 

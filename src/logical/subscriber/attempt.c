@@ -198,6 +198,9 @@ static AttemptEnd after_failure(const Attempt *a, Status st, const Error *err)
     if (st == ST_ADMIN_SHUTDOWN || atomic_load(&a->worker->engine->subscriber->is_stopping)) {
         return ATTEMPT_AGAIN;
     }
+    if (st == ST_CANNOT_CONNECT_NOW && a->session == NULL) { /* The database has moved, with the subscription. */
+        return ATTEMPT_DROPPED;
+    }
     if (a->failed_in_group && !may_pass(st)) { /* W4 */
         a->worker->singly_up_to = a->failed_lsn;
         return ATTEMPT_AGAIN;

@@ -196,6 +196,17 @@ static Status start_listed(void *engine, Ctx *cx, CatView *v)
     return ST_OK;
 }
 
+static Status start_arrived(Session *s, Oid database)
+{
+    const HeapValue key = cat_oid(database);
+    CatRowSet own;
+    TRY(cat_find(&s->cx, &s->view, pg_subscription_subname_index, &key, 1, &own));
+    for (const CatRow *row = own.rows; row < own.rows + own.n; row++) {
+        TRY(want_attempt(s->engine, database, cat_get_oid(&row->values[pg_subscription_oid]), &s->error));
+    }
+    return ST_OK;
+}
+
 static Status start_all(Ctx *cx, Engine *e)
 {
     Arena arena;
@@ -289,6 +300,7 @@ const EnginePart SUBSCRIBER_PART = {
     .steps[STEP_REGISTER] = prepare,
     .steps[STEP_SERVE] = start_all,
     .steps[STEP_SETTLED] = start_all,
+    .database_arrived = start_arrived,
     .stop = stop,
     .release = release,
     .session_ends = session_ends,

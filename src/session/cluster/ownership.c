@@ -116,6 +116,9 @@ Status ownership_begin(Session *s)
     if (is_exempt(s)) {
         return ST_OK;
     }
+    if (s->own->options.fills_hidden_copy) { /* The move's fence keeps the copy, and the move may hold the lock. */
+        return catalog_view_refresh_owner(&s->cx, &s->view, &(bool){false});
+    }
     const bool is_interruptible = s->own->entry.listed && !s->own->temp.ending;
     const int64_t timeout_us = is_interruptible ? -1 : engine_setting(s->engine, "authentication_timeout");
     const Status st = lock_and_check(&s->cx, s, LOCK_WAIT, timeout_us);

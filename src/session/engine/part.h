@@ -53,6 +53,7 @@ typedef struct EnginePart {
 
     Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
     void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
+    Status (*database_arrived)(Session *s, Oid database); /* from another group; it may be told more than once */
     void (*settings_changed)(Engine *e);    /* the configuration has been read again */
     void (*clients_resume)(Engine *e);      /* a request has found EngineStats.sampler_state other than busy */
     Status (*name_changed)(Session *s, const NameChange *change); /* in the transaction of the definition */
@@ -90,6 +91,9 @@ STATUS parts_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
 /* Tells every part that a transaction with DDL has committed. */
 void parts_definitions_changed(Engine *e);
+
+/* Tells every part that this group has become the owner of a database. `s` is in another, and has a transaction. */
+STATUS parts_database_arrived(Session *s, Oid database);
 
 /* Tells every part that the configuration has been reloaded. */
 void parts_settings_changed(Engine *e);

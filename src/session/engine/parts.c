@@ -68,6 +68,17 @@ void parts_definitions_changed(Engine *e)
     CALL_PARTS(e, BACKWARD, definitions_changed, e);
 }
 
+Status parts_database_arrived(Session *s, Oid database)
+{
+    for (size_t i = 0; i < s->engine->modules->n_parts; i++) {
+        const EnginePart *part = s->engine->modules->parts[i];
+        if (part->database_arrived != NULL) {
+            TRY(part->database_arrived(s, database));
+        }
+    }
+    return ST_OK;
+}
+
 void parts_settings_changed(Engine *e)
 {
     CALL_PARTS(e, FORWARD, settings_changed, e);

@@ -59,6 +59,9 @@ STATUS seed_bag_fill(Ctx *cx, Str hashes, U64Map *io_bag);
 /* Removes one occurrence of the hash from the multiset. Returns false if it has none. */
 bool seed_bag_take(U64Map *bag, uint64_t hash);
 
+/* Gives a relation of the view's database empty storage like that in another group's row of rdb_storage (take.c). */
+STATUS seed_create_storage(Ctx *cx, CatView *v, const HeapValue *home);
+
 /* ---- temporary.c ---- */
 
 /* Adds the OIDs of the temporary objects of all sessions to the map. Fails if a permanent object depends on one. */

@@ -175,15 +175,11 @@ static Status drop_storage(Ctx *cx, CatView *v, Oid database, bool of_users)
 }
 
 /* The numbers of a sequence come from home, so its header here means nothing. */
-static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
+Status seed_create_storage(Ctx *cx, CatView *v, const HeapValue *home)
 {
-    CatView *v = t->v;
-    HeapValue home[CAT_COLUMNS_MAX];
     CatStorage storage = {.root = PAGE_NONE};
     CatRow sequence;
     Shape shape;
-    TRY(ctx_poll(cx));
-    TRY(seed_take_row(cx, v->catalog, CAT_rdb_storage, io_rows, home));
     TRY(shape_decode(cx, cx->arena, &home[rdb_storage_layouts], &shape));
     TRY(cat_find_one(cx, v, pg_sequence_seqrelid_index, &home[rdb_storage_relid], 1, &sequence));
     if (home[rdb_storage_root].u64 != PAGE_NONE.v) {
@@ -200,6 +196,14 @@ static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
                     home[rdb_storage_layouts].state != HEAP_NULL ? &shape : NULL));
     TRY(storage_set_stamp(cx, v, v->database, relation, storage_stamp(home) != 0 ? libraries_stamp() : 0));
     return storage_set_corrected(cx, v, v->database, relation, storage_is_corrected(home));
+}
+
+static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
+{
+    HeapValue home[CAT_COLUMNS_MAX];
+    TRY(ctx_poll(cx));
+    TRY(seed_take_row(cx, t->v->catalog, CAT_rdb_storage, io_rows, home));
+    return seed_create_storage(cx, t->v, home);
 }
 
 static Status take_database(void *arg, Ctx *cx, CatView *v)
