@@ -111,6 +111,7 @@ def a_role_is_dropped_only_when_no_group_needs_it():
 
 def code_keeps_its_author_when_the_role_goes():
     stand_ins = "SELECT oid, rolname FROM pg_roles WHERE rolname ~ 'former role' ORDER BY 1"
+    cluster.leader().rows("CREATE USER ann IN ROLE pg_administrator")
     for owner, dropper in ("a", "a"), ("a", "b"), ("a", "postgres"), ("c", "b"):
         with session(owner) as c, session(dropper) as d:
             c.query(f"""CREATE ROLE writer; CREATE FUNCTION by_{dropper}() RETURNS name SECURITY DEFINER RETURN current_user;
