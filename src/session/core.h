@@ -141,6 +141,7 @@ struct Activity {
     char block;      /* session_status */
     int64_t backend_start_us, xact_start_us, query_start_us, state_change_us;
     int64_t active_us, idle_in_transaction_us; /* in all, up to state_change_us */
+    int64_t waited_us, wait_start_us;          /* of the active time, in waits that have ended; 0 = it does not wait */
     Oid role;
     char application[CAT_NAME_MAX + 1];
     SysIndexProgress index_progress;

@@ -221,6 +221,16 @@ void session_idle(Session *s)
 
 /* ---- hooks of the context ---- */
 
+static void note_wait(SessionPrivate *own, bool waits)
+{
+    struct Activity *a = &own->activity;
+    const int64_t now_us = os_wall_us() - EPOCH_2000_US;
+    spin_lock(&own->activity_lock);
+    a->waited_us += a->wait_start_us != 0 ? now_us - a->wait_start_us : 0;
+    a->wait_start_us = waits && a->active ? now_us : 0;
+    spin_unlock(&own->activity_lock);
+}
+
 /* lock_timeout: each wait for a lock has the whole of it. */
 static void wait_begin(void *owner)
 {
@@ -229,6 +239,7 @@ static void wait_begin(void *owner)
     /* Relaxed: ctx_wait_begin has just stored it. */
     const WaitEvent event = atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed);
     const bool for_lock = wait_is_for_lock(event);
+    note_wait(own, true);
     if (for_lock && own->config.lock_timeout_us != 0) {
         timer_arm(s->engine, &own->timers, TIMER_LOCK, own->config.lock_timeout_us);
     }
@@ -251,6 +262,7 @@ static void wait_end(void *owner)
     if (own->options.wait_end != NULL) {
         own->options.wait_end(own->options.owner);
     }
+    note_wait(own, false);
 }
 
 static void polled(void *owner)

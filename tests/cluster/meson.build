@@ -17,6 +17,7 @@ test('cluster/simulator_shards', simulator, args: ['--shards'], suite: 'cluster'
 # Real nodes. Each script gets the program's path and prints TAP.
 cluster_scripts = [
   'test_cluster_backups',
+  'test_cluster_balancer',
   'test_cluster_busy',
   'test_cluster_database_routes',
   'test_cluster_databases',

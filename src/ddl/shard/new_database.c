@@ -11,6 +11,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement.h"
 #include "catalog/upgrade/features.h"
+#include "distributed/balancer/choose.h"
 #include "distributed/databases/databases.h"
 
 typedef struct TemplateContents {
@@ -51,7 +52,7 @@ static Status choose(Ddl *d, Oid template_db, GroupId *out_owner)
         *out_owner = contents.has_placed_tables ? OWNER_NONE : GROUP_HOME;
         return ST_OK;
     }
-    return databases_choose_group(d->s, out_owner);
+    return balancer_choose_group(d->s, out_owner);
 }
 
 Status ddl_choose_database_owner(Ddl *d, Oid template_db, GroupId *out_owner)

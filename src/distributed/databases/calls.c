@@ -17,7 +17,14 @@ static const struct {
     [DATABASES_OUTWAIT] = {databases_serve_outwait, CALL_OUTSIDE},
     [DATABASES_EVICT] = {databases_serve_evict, CALL_OUTSIDE},
     [DATABASES_LEND_OIDS] = {databases_serve_lend_oids, CALL_OUTSIDE},
+    [DATABASES_REPORT] = {databases_serve_report, CALL_OUTSIDE},
 };
+
+bool databases_are_spread(const Engine *e)
+{
+    return e->links != NULL && server_setting(e->settings, SETTING_cluster_spread_databases).i != 0 &&
+           feature_is_active(e->catalog, FEATURE_PLACED_DATABASES);
+}
 
 Status databases_serve(Session *s, Str request, StrBuf *answer)
 {

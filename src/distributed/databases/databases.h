@@ -10,9 +10,6 @@
 /* Returns whether new databases are placed: cluster_spread_databases is on, and all nodes have the format for it. */
 bool databases_are_spread(const Engine *e);
 
-/* Chooses the active group for a new database. The session is one of the home group. */
-STATUS databases_choose_group(Session *s, GroupId *out_group);
-
 /* Lets the catalog of a group other than the home group borrow OIDs. It does nothing in other engines. */
 void databases_borrow_oids(Engine *e);
 

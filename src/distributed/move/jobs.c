@@ -105,16 +105,23 @@ static uint32_t count_nodes(Engine *e, const Roster *r, const ShardLayout *layou
     return roster_groups_wanted(present, up, places);
 }
 
-Status partitioner_is_due(Ctx *cx, Engine *e, const Roster *roster, bool *out_is_due)
+Status partitioner_find_due(Ctx *cx, Engine *e, const Roster *roster, Oid database, WorkDue *out_due)
 {
     ShardLayout layout;
-    *out_is_due = false;
-    if (e->partitioner != NULL) {
-        TRY(layout_load(cx, e, &layout));
-        TRY(database_copies_exist(cx, e, out_is_due));
-        const uint32_t n_nodes = count_nodes(e, roster, &layout);
-        *out_is_due |= (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) || policy_tidy(&layout).kind != TASK_NONE ||
-                      policy_convert(&layout, 0).kind != TASK_NONE;
+    bool has_copies = false;
+    *out_due = DUE_NOTHING;
+    if (e->partitioner == NULL) {
+        return ST_OK;
+    }
+    TRY(layout_load(cx, e, &layout));
+    TRY(database_copies_exist(cx, e, &has_copies));
+    const uint32_t n_nodes = count_nodes(e, roster, &layout);
+    const PartitionTask conversion = policy_convert(&layout, database - 1);
+    if (conversion.kind != TASK_NONE && conversion.database->row.database == database) {
+        *out_due = DUE_IN_DATABASE;
+    } else if (has_copies || (n_nodes > 0 && policy_groups_differ(&layout, n_nodes)) ||
+               policy_tidy(&layout).kind != TASK_NONE || policy_convert(&layout, 0).kind != TASK_NONE) {
+        *out_due = DUE_ELSEWHERE;
     }
     return ST_OK;
 }
@@ -297,15 +304,24 @@ static bool awaits_replicas(const Settling *s, RosterJob *job)
     return waits;
 }
 
+static const char *spread_things(const ShardLayout *layout)
+{
+    if (!layout->is_spreading) {
+        return "shards";
+    }
+    return layout->n_maps > 0 ? "databases and shards" : "databases";
+}
+
 static void settle_rebalancing(const Settling *s, Roster *r)
 {
     RosterJob *job = roster_rebalancing(r);
-    if (job == NULL || policy_rebalance(s->layout, s->nodes, SHARDS_MAX).kind != TASK_NONE) {
+    if (job == NULL || policy_rebalance(s->layout, s->nodes, SHARDS_MAX).kind != TASK_NONE ||
+        !balancer_is_done(&s->engine->partitioner->balancer, job->id)) {
         return;
     }
     job->progress.shards_total = job->progress.shards_done;
     if (!awaits_replicas(s, job)) {
-        roster_end_job(job, JOB_DONE, s->now_us, "the shards are spread evenly");
+        roster_end_job(job, JOB_DONE, s->now_us, "the %s are spread evenly", spread_things(s->layout));
     }
 }
 
@@ -324,7 +340,7 @@ static Status settle(void *arg, Ctx *cx, Roster *r)
             settle_move(s, job);
         } else if (awaits_shards(r, job) && !policy_groups_differ(s->layout, n_nodes) && !awaits_replicas(s, job)) {
             job->progress.shards_total = job->progress.shards_done;
-            roster_end_job(job, JOB_DONE, s->now_us, "joined; the shards are spread");
+            roster_end_job(job, JOB_DONE, s->now_us, "joined; the %s are spread", spread_things(s->layout));
         }
     }
     return ST_OK;

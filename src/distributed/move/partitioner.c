@@ -208,6 +208,9 @@ static PartitionTask choose_task(Partitioner *p, const ShardLayout *layout, cons
     }
     const PartitionTask task = p->is_rebalancing ? policy_rebalance(layout, nodes, p->shards_max)
                                                  : policy_ordered_move(layout, roster, p->shards_max);
+    if (p->balancer.awaited[0] != '\0' && (task.kind == TASK_NONE || task.kind == TASK_WAIT)) {
+        return (PartitionTask){.kind = TASK_WAIT, .reason = p->balancer.awaited};
+    }
     return task.kind != TASK_NONE ? task : policy_tidy(layout);
 }
 
@@ -271,6 +274,9 @@ static Status make_pass(Partitioner *p, int64_t *out_pause_us)
     *out_pause_us = IDLE_US;
     TRY(engine_state(e, &p->error));
     e->links->nodes(e->links->arg, &nodes);
+    if (partitioner_has_placed_databases(e)) {
+        TRY(balancer_sample(&p->cx, e, &p->balancer));
+    }
     TRY(jobs_read(p, &roster));
     if (definitions == p->definitions && nodes.n == p->n_nodes && databases_are_spread(e) == p->is_spreading &&
         !jobs_need_partitioner(roster)) {
@@ -286,6 +292,7 @@ static Status make_pass(Partitioner *p, int64_t *out_pause_us)
     if (nodes.n == 0) {
         return ST_OK;
     }
+    TRY(balancer_step(&p->cx, e, &p->balancer, &layout, nodes.n, &roster));
     TRY(jobs_settle(p, &layout, &nodes, &roster));
     PartitionTask of_database;
     TRY(database_jobs_settle(p, &layout, &roster, &of_database));
@@ -378,6 +385,7 @@ Status partitioner_new(Engine *e, Error *err)
     arena_init(&p->arena, &e->budget, ARENA_BYTES);
     ctx_init(&p->cx, &p->error, &e->budget, &p->arena);
     p->cx.intr = &p->intr;
+    balancer_init(&p->balancer, &e->budget);
     e->partitioner = p;
     return ST_OK;
 }
@@ -406,6 +414,7 @@ void partitioner_free(Engine *e)
     Partitioner *p = e->partitioner;
     if (p != NULL) {
         ASSERT(p->thread == NULL);
+        balancer_done(&p->balancer);
         arena_done(&p->arena);
         mutex_done(&p->mutex);
         mem_free(&e->budget, p, sizeof *p);

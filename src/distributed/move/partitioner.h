@@ -60,11 +60,14 @@ STATUS partitioner_order_move(Ctx *cx, Engine *e, Oid database, uint32_t shard, 
 /* Defined in distributed/roster/roster.h. */
 struct Roster;
 
+typedef enum WorkDue { DUE_NOTHING, DUE_ELSEWHERE, DUE_IN_DATABASE } WorkDue;
+
 /*
- * Sets *out_is_due to whether work is due that may have no job yet: a change of the groups, or strays to delete. It
- * reads the catalogs, so it works on a follower too. Uses cx->arena.
+ * Finds whether work is due that may have no job: a change of the groups, strays or a hidden copy to delete, or a database
+ * to convert. DUE_IN_DATABASE says that `database` is such a one. It reads the catalogs, so it works on a follower too.
+ * Uses cx->arena.
  */
-STATUS partitioner_is_due(Ctx *cx, Engine *e, const struct Roster *roster, bool *out_is_due);
+STATUS partitioner_find_due(Ctx *cx, Engine *e, const struct Roster *roster, Oid database, WorkDue *out_due);
 
 /* Appends the partition manager's metrics, if the engine has one. */
 void partitioner_write_metrics(Engine *e, StrBuf *out);

@@ -4,6 +4,7 @@
 #ifndef RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
 #define RDB_DISTRIBUTED_MOVE_PARTITIONER_INT_H
 
+#include "distributed/balancer/balancer.h"
 #include "distributed/move/move_int.h"
 #include "distributed/move/partitioner.h"
 #include "distributed/move/policy.h"
@@ -45,6 +46,7 @@ typedef struct Partitioner {
     uint32_t n_nodes;
     bool is_spreading;
     Conversions conversions;
+    Balancer balancer;
     bool is_rebalancing;   /* the task is one of the rebalancing */
     uint32_t shards_max;   /* of one move */
     uint32_t shards_left;  /* of the rebalancing, with those of the task */

@@ -34,6 +34,11 @@ static CatGroup row_of(const ShardLayout *layout, GroupId group)
     return layout->groups[at];
 }
 
+GroupList layout_active_groups(const ShardLayout *layout)
+{
+    return groups_in(layout, GROUP_ACTIVE);
+}
+
 bool layout_is_active(const ShardLayout *layout, GroupId group)
 {
     const GroupList active = groups_in(layout, GROUP_ACTIVE);
@@ -73,10 +78,14 @@ static uint32_t groups_wanted(const ShardLayout *layout, uint32_t n_nodes)
     return MIN(n_nodes, most);
 }
 
+bool policy_has_groups(const ShardLayout *layout, uint32_t n_nodes)
+{
+    return groups_in(layout, GROUP_ACTIVE).n == groups_wanted(layout, n_nodes) && groups_in(layout, GROUP_FORMING).n == 0;
+}
+
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes)
 {
-    return groups_in(layout, GROUP_ACTIVE).n != groups_wanted(layout, n_nodes) ||
-           groups_in(layout, GROUP_FORMING).n > 0 || groups_in(layout, GROUP_DRAINING).n > 0;
+    return !policy_has_groups(layout, n_nodes) || groups_in(layout, GROUP_DRAINING).n > 0;
 }
 
 static PartitionTask wait_for(const char *reason)

@@ -63,6 +63,9 @@ typedef struct PartitionTask {
 /* Returns whether the Raft groups differ from those that `n_nodes` nodes need, so that a rebalancing is due. */
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes);
 
+/* Returns whether a rebalancing has no further group to found or to begin draining. */
+bool policy_has_groups(const ShardLayout *layout, uint32_t n_nodes);
+
 /* Returns a TASK_TIDY for the first map in which a group has strays, or else TASK_NONE. */
 PartitionTask policy_tidy(const ShardLayout *layout);
 
@@ -83,6 +86,9 @@ PartitionTask policy_ordered_move(const ShardLayout *layout, const Roster *roste
 
 /* Returns the database's map that contains the shard with this number, or NULL. */
 const LayoutMap *layout_map_of(const ShardLayout *layout, Oid database, uint32_t shard);
+
+/* Returns the ACTIVE groups, with the home group first. */
+GroupList layout_active_groups(const ShardLayout *layout);
 
 /* Returns whether the group is ACTIVE. */
 bool layout_is_active(const ShardLayout *layout, GroupId group);

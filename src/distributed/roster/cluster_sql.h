@@ -25,6 +25,9 @@ STATUS cluster_shards_register(Registry *registry, Error *err);
 /* Registers the function behind the view rustdb_locality. */
 void cluster_locality_register(Registry *registry);
 
+/* Registers the function behind the view rustdb_databases (balancer/view.c). */
+void cluster_databases_register(Registry *registry);
+
 /*
  * Gets the address of a group's leader (ClusterGroupOps.leader_address) as a value in `heap`. None is known on a single
  * server.

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/config/report.h"
 #include "distributed/database_move/database_move.h"
@@ -308,6 +309,7 @@ CLUSTER_FN(cancel_move)
 
 /* The jobs that had ended before the wait began do not concern it. */
 typedef struct Watch {
+    Oid database; /* of the client */
     bool has_begun, is_running, concerns_shards;
     int64_t last_job_before;
     uint32_t count;
@@ -343,16 +345,35 @@ static Status job_failed(Ctx *cx, const RosterJob *job)
                          (long long)job->id, job_kind_name(job->kind), job->detail);
 }
 
-/* The move would wait for this transaction for ever. */
-static Status refuse_own_move(Ctx *cx, Session *s, Roster *r)
+/* The database of the client, also where another group waits for it. */
+static Status find_own_database(Ctx *cx, Session *s, Oid *out_database)
 {
-    const RosterJob *job = roster_database_move(r, s->view.database);
-    if (job == NULL || job->group == session_group(s)) {
-        return ST_OK;
+    CatObject database = {.oid = s->view.database};
+    const AuditDeputy *deputy = s->own->cluster.audit_deputy;
+    if (deputy != NULL) {
+        TRY(catalog_object_named(cx, &s->view, CAT_DATABASE, 0, str_from(deputy->client->database), &database));
     }
-    (void)err_set(cx->err, ST_OBJECT_IN_USE, "cannot wait in the database that job %lld moves", (long long)job->id);
+    *out_database = database.oid;
+    return ST_OK;
+}
+
+/* A change of the database's owner would wait for this transaction for ever. */
+static Status refuse_in_own_database(Ctx *cx, const char *fate)
+{
+    (void)err_set(cx->err, ST_OBJECT_IN_USE, "cannot wait in a database that %s", fate);
     err_hint(cx->err, "Call rustdb_cluster_wait() in the database postgres.");
     return ST_OBJECT_IN_USE;
+}
+
+static Status refuse_own_move(Ctx *cx, Session *s, Oid database, Roster *r)
+{
+    const RosterJob *job = roster_database_move(r, database);
+    CatDatabaseOwner row;
+    if (job == NULL) {
+        return ST_OK;
+    }
+    TRY(catalog_database_owner(cx, &s->view, database, &row));
+    return job->group == MAX(row.owner, GROUP_HOME) ? ST_OK : refuse_in_own_database(cx, "is to move");
 }
 
 static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
@@ -375,7 +396,7 @@ static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
         TRY(job->state == JOB_FAILED && is_watched(w, job) ? job_failed(cx, job) : ST_OK);
     }
     *out_roster = r;
-    return refuse_own_move(cx, s, r);
+    return refuse_own_move(cx, s, w->database, r);
 }
 
 /* The step to a new format has no job (cluster/node/format.c). */
@@ -398,12 +419,12 @@ static bool is_upgrade_due(Engine *e)
 
 /*
  * Work on shards becomes due before its job exists, and the job may still run when the work is no longer due. So the
- * jobs are read both before and after partitioner_is_due.
+ * jobs are read both before and after partitioner_find_due.
  */
 static Status look_at_work(Ctx *cx, Session *s, Watch *w)
 {
     Roster *r = NULL;
-    bool is_due = false;
+    WorkDue due = DUE_NOTHING;
     TRY(look_at_jobs(cx, s, w, &r));
     if (w->is_running) {
         return ST_OK;
@@ -412,8 +433,11 @@ static Status look_at_work(Ctx *cx, Session *s, Watch *w)
         w->is_running = w->concerns_shards = true; /* It needs the same lock. */
         return ST_OK;
     }
-    TRY(partitioner_is_due(cx, s->engine, r, &is_due));
-    if (is_due) {
+    TRY(partitioner_find_due(cx, s->engine, r, w->database, &due));
+    if (due == DUE_IN_DATABASE) {
+        return refuse_in_own_database(cx, "has yet to follow cluster_spread_databases");
+    }
+    if (due != DUE_NOTHING) {
         partitioner_wake(s->engine);
         w->is_running = w->concerns_shards = true;
         return ST_OK;
@@ -454,6 +478,7 @@ static Status wait_for_jobs(Ctx *cx, Session *s)
 {
     Watch watch = {0};
     session_forgo_drain(s);
+    TRY(find_own_database(cx, s, &watch.database));
     for (bool has_checked_locks = false;; has_checked_locks |= watch.concerns_shards) {
         TRY(ctx_poll(cx));
         TRY(look_at_work(cx, s, &watch));
@@ -508,6 +533,7 @@ Status cluster_sql_register(Registry *registry, Error *err)
     };
     cluster_views_register(registry);
     config_view_register(registry);
+    cluster_databases_register(registry);
     TRY(cluster_shards_register(registry, err));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

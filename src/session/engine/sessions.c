@@ -23,12 +23,7 @@ void sessions_init(Engine *e)
 void sessions_done(Engine *e)
 {
     ASSERT(e->sessions.count == 0);
-    size_t cursor = 0;
-    uint64_t database, counts;
-    while (u64map_next(&e->ended, &cursor, &database, &counts)) {
-        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)counts, sizeof(DatabaseCounts));
-    }
-    u64map_done(&e->ended);
+    database_counts_done(e);
     u64map_done(&e->sessions);
     u64map_done(&e->role_counts);
     u64map_done(&e->role_uses);

@@ -36,6 +36,15 @@ typedef VEC(DatabaseEntry) DatabaseEntries;
 /* Appends entries whose sums, by database, are the counts of each database. Returns false without memory. */
 MUST_CHECK bool database_counts_list(Engine *e, DatabaseEntries *out);
 
+/*
+ * Puts into `out`, by database, the microseconds for which this engine's clients have run statements and not waited for a
+ * lock, a timer, the client or another server. Returns false without memory.
+ */
+MUST_CHECK bool database_busy_times(Engine *e, U64Map *out);
+
+/* Frees the stored counts when the engine closes. */
+void database_counts_done(Engine *e);
+
 extern const SysCounts SESSION_COUNTS; /* SysSession.counts */
 
 /* ---- counts_file.c; no session is open. A failure is logged, and loses only the counts. ---- */

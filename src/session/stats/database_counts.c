@@ -12,6 +12,22 @@ static int64_t now_us(void)
 
 /* ---- by database ---- */
 
+/* The values of Engine.ended. */
+typedef struct KeptCounts {
+    DatabaseCounts counts; /* first, so that others may read the value as DatabaseCounts */
+    uint64_t busy_us;      /* It is neither reset, saved nor inherited. */
+} KeptCounts;
+
+static uint64_t busy_time(SessionPrivate *own, int64_t until_us)
+{
+    const struct Activity *a = &own->activity;
+    spin_lock(&own->activity_lock);
+    const int64_t running_us = a->active ? (a->wait_start_us != 0 ? a->wait_start_us : until_us) - a->state_change_us : 0;
+    const int64_t busy_us = a->active_us + running_us - a->waited_us;
+    spin_unlock(&own->activity_lock);
+    return busy_us > 0 && !own->options.internal ? (uint64_t)busy_us : 0;
+}
+
 static void add_session(DatabaseCounts *to, Session *s, int64_t until_us)
 {
     SessionPrivate *own = s->own;
@@ -53,9 +69,9 @@ static DatabaseCounts *kept_locked(Engine *e, Oid database)
     if (kept != NULL) {
         return kept;
     }
-    kept = mem_alloc0(&e->budget, sizeof *kept);
+    kept = mem_alloc0(&e->budget, sizeof(KeptCounts));
     if (kept == NULL || !u64map_put(&e->ended, database, (uintptr_t)kept)) {
-        mem_free(&e->budget, kept, kept != NULL ? sizeof *kept : 0);
+        mem_free(&e->budget, kept, kept != NULL ? sizeof(KeptCounts) : 0);
         return NULL;
     }
     kept->since_us = e->stats.counted_since_us;
@@ -83,6 +99,7 @@ void database_counts_keep_locked(Session *s)
     if (kept != NULL) {
         add_session(kept, s, end_us);
         count_end(kept, s->own->stats.end);
+        ((KeptCounts *)kept)->busy_us += busy_time(s->own, end_us);
     }
     add_session(&s->engine->all_ended, s, end_us);
 }
@@ -154,12 +171,40 @@ bool database_counts_list(Engine *e, DatabaseEntries *out)
     return has_room;
 }
 
+bool database_busy_times(Engine *e, U64Map *out)
+{
+    const int64_t until_us = now_us();
+    uint64_t key = 0, value = 0;
+    bool has_room = true;
+    mutex_lock(&e->sessions_mutex);
+    for (size_t cursor = 0; has_room && u64map_next(&e->ended, &cursor, &key, &value);) {
+        has_room = u64map_put(out, key, ((const KeptCounts *)(uintptr_t)value)->busy_us);
+    }
+    for (size_t cursor = 0; has_room && u64map_next(&e->sessions, &cursor, &key, &value);) {
+        SessionPrivate *own = ((Session *)(uintptr_t)value)->own;
+        uint64_t sum = 0;
+        (void)u64map_get(out, own->login.database, &sum);
+        has_room = u64map_put(out, own->login.database, sum + busy_time(own, until_us));
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return has_room;
+}
+
+void database_counts_done(Engine *e)
+{
+    uint64_t database = 0, kept = 0;
+    for (size_t cursor = 0; u64map_next(&e->ended, &cursor, &database, &kept);) {
+        mem_free(&e->budget, (KeptCounts *)(uintptr_t)kept, sizeof(KeptCounts));
+    }
+    u64map_done(&e->ended);
+}
+
 void sessions_forget_counts(Engine *e, Oid database)
 {
     uint64_t found = 0;
     mutex_lock(&e->sessions_mutex);
     if (u64map_remove(&e->ended, database, &found)) {
-        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)found, sizeof(DatabaseCounts));
+        mem_free(&e->budget, (KeptCounts *)(uintptr_t)found, sizeof(KeptCounts));
     }
     mutex_unlock(&e->sessions_mutex);
 }

@@ -45,7 +45,7 @@ static Status may_prepare(Session *s)
             return refuse(s, "created a cursor WITH HOLD");
         }
     }
-    if (s->view.used_temp) {
+    if (s->view.used_temp && s->view.database != 0) { /* Without a database it has only copied those of others. */
         return refuse(s, "operated on temporary objects");
     }
     if (notify_is_pending(s)) {

@@ -1,1 +1,1 @@
-distributed_tests = files('test_shard_policy.c')
+distributed_tests = files('test_balancer_plan.c', 'test_shard_policy.c')

@@ -46,6 +46,7 @@ static const SrfDef registered_above[] = {
     {.fn = 15430}, /* rustdb_get_cluster_jobs */
     {.fn = 15440}, /* rustdb_get_distributed_transactions */
     {.fn = 15455}, /* rustdb_get_shards */
+    {.fn = 15955}, /* rustdb_get_databases */
     {.fn = 16070}, /* rustdb_get_paused_work */
     {.fn = 16080}, /* rustdb_get_index_advice */
     {.fn = 16164}, /* rustdb_get_locality */

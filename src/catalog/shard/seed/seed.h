@@ -14,7 +14,7 @@
 
 /* ---- in home, under catalog_lock_members ---- */
 
-/* Lists the OIDs of all databases, in cx->arena. */
+/* Lists the OIDs of all databases in ascending order, in cx->arena. */
 STATUS catalog_database_oids(Ctx *cx, CatView *v, Oid **out_databases, uint32_t *out_n);
 /* Sets *out_has to whether the database has a reference table. */
 STATUS catalog_has_reference_tables(Ctx *cx, CatView *v, Oid database, bool *out_has);
