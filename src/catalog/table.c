@@ -157,7 +157,11 @@ static void view_fresh_end(CatView *v, TxnFresh f)
 static STATUS view_table(Ctx *cx, CatView *v, CatTableNo no, CatTable **out_table)
 {
     CatDatabase *db = cat_table_defs[no].shared ? v->catalog->shared : v->db;
-    ASSERT(db != NULL && v->txn != NULL);
+    ASSERT(v->txn != NULL);
+    if (db == NULL) { /* The session serves a client whose database is in another group. */
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "catalog %s cannot be used outside of its database's group",
+                       cat_table_defs[no].name);
+    }
     return table_handles(cx, v->catalog, db, no, out_table);
 }
 

@@ -255,6 +255,9 @@ Status object_remove(Ddl *d, const ObjectClass *c, Oid oid)
     }
     TRY(row.values != NULL ? cat_delete(d->cx, d->v, c->table, &row) : ST_OK);
     TRY(ddl_drop_comment(d, c->class_id, oid));
+    if (cat_table_defs[c->table].shared) { /* pg_depend has no rows about it. */
+        return ST_OK;
+    }
     TRY(delete_dependencies(d, pg_depend_depender_index, object, '\0'));
     return delete_dependencies(d, pg_depend_reference_index, object, '\0');
 }
@@ -341,7 +344,9 @@ Status object_alter_owner(Ddl *d, const AstAlterOwnerStmt *q)
     set_tag(d, "ALTER", q->kind);
     TRY(ddl_role(d, q->new_owner, &owner));
     TRY(object_open_owned(d, q->kind, q->object, false, LOCK_ACCESS_EXCLUSIVE, &row));
-    TRY(handover_adopt(d, (CatAddress){c->class_id, oid_of(row.values), 0}, owner));
+    if (!cat_table_defs[c->table].shared) { /* Only the objects of a database have labels. */
+        TRY(handover_adopt(d, (CatAddress){c->class_id, oid_of(row.values), 0}, owner));
+    }
     if (cat_get_oid(&row.values[c->owner]) == owner) {
         return ST_OK;
     }

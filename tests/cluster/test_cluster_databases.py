@@ -164,6 +164,33 @@ def databases_are_copied_renamed_and_dropped_from_any_group():
     assert in_each_group("SELECT count(*) FROM pg_database") == {(("5",),)}
 
 
+def all_definitions_of_shared_objects_work_outside_home():
+    with session("b") as c:
+        for statement in """CREATE GROUP team; CREATE USER u VALID UNTIL 'infinity' CONNECTION LIMIT 3 ADMIN team
+                ALTER GROUP team ADD USER c_owner; ALTER GROUP team DROP USER c_owner; GRANT u TO c_member WITH ADMIN OPTION
+                REVOKE ADMIN OPTION FOR u FROM c_member; REVOKE u FROM c_member; ALTER ROLE ALL SET work_mem = '5MB'
+                ALTER ROLE ALL RESET ALL; ALTER ROLE u IN DATABASE a SET temp_tablespaces = far
+                ALTER ROLE u SET search_path FROM CURRENT; ALTER ROLE u SET role = team; ALTER ROLE u SET my.own = 1
+                ALTER TABLESPACE far OWNER TO u; ALTER TABLESPACE far SET (seq_page_cost = 2)
+                ALTER TABLESPACE far RESET (seq_page_cost); GRANT CREATE ON TABLESPACE far TO team
+                COMMENT ON TABLESPACE far IS 'away'; ALTER TABLESPACE far RENAME TO near
+                ALTER TABLE ALL IN TABLESPACE near SET TABLESPACE pg_default
+                CREATE DATABASE more OWNER u TABLESPACE near CONNECTION LIMIT 2 IS_TEMPLATE true
+                ALTER DATABASE more SET TABLESPACE pg_default
+                ALTER DATABASE more IS_TEMPLATE false ALLOW_CONNECTIONS false; ALTER DATABASE more REFRESH COLLATION VERSION
+                ALTER DATABASE more SET default_tablespace = near; ALTER DATABASE more RESET ALL
+                REVOKE CONNECT ON DATABASE more, b FROM PUBLIC; GRANT CONNECT ON DATABASE b TO PUBLIC
+                ALTER DEFAULT PRIVILEGES FOR ROLE u GRANT SELECT ON TABLES TO team; CREATE SCHEMA AUTHORIZATION u
+                DO $$ BEGIN CREATE ROLE u; EXCEPTION WHEN duplicate_object THEN ALTER ROLE u NOLOGIN; END $$
+                DROP DATABASE more
+                DROP DATABASE IF EXISTS more
+                DROP OWNED BY u, team
+                DROP TABLESPACE near
+                DROP USER u, team""".splitlines():
+            c.query(statement)
+    assert in_each_group("SELECT count(*), to_regrole('u') FROM pg_tablespace") == {(("2", None),)}
+
+
 def sessions_follow_the_leader_of_their_group():
     old = node_of(cluster, "a")
     entry = next(node for node in cluster.followers() if node is not old)
@@ -207,4 +234,5 @@ with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
             roles_are_defined_from_any_group, a_role_is_dropped_only_when_no_group_needs_it,
             code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
             the_same_role_from_two_groups_does_not_deadlock, databases_are_copied_renamed_and_dropped_from_any_group,
-            sessions_follow_the_leader_of_their_group, the_setting_turns_the_databases_of_home_into_common_ones_and_back)
+            all_definitions_of_shared_objects_work_outside_home, sessions_follow_the_leader_of_their_group,
+            the_setting_turns_the_databases_of_home_into_common_ones_and_back)
