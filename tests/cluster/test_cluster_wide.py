@@ -4,16 +4,20 @@
 
 The cases share one cluster. `all` adds the failovers.
 """
+import base64
+import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import re
 import subprocess
 import sys
 
+import subscribers
 import tap
 import web
-from answers import expect, fails, one, rows, sqlstate, value, wait_for_value, wait_until
+from answers import expect, fails, one, rows, sqlstate, start_blocked, value, wait_for_value, wait_until
 from logins import coming_from
 from pgwire import PgError
 from placement import create_databases, spread_cluster
@@ -83,6 +87,18 @@ def history_projections_and_analyze_work():
         c.query(f"SELECT rustdb_undo({xid})")
         expect(c, "SELECT count(*) FROM orders", "500")
     comes("shop", "SELECT count(*) FROM pg_stats WHERE tablename = 'orders'", "2")
+
+
+def feeds_and_live_queries_work():
+    ask("shop", "CREATE TABLE watched (k int PRIMARY KEY) WITH (history = '1 day')")
+    node = next(node for node in cluster().running() if node is not node_of("shop"))
+    query = {"query": "SELECT sum(k) FROM watched", "database": "shop"}
+    with subscribers.changes(node, "http/1.1", "watched", database="shop") as feed, \
+            subscribers.over_http(node, "http/1.1", "/live", query, {}) as live:
+        feed.next()
+        ask("shop", "INSERT INTO watched VALUES (3), (4)")
+        assert [change["new"] for change in feed.commit()[0]] == [{"k": 3}, {"k": 4}]
+        live.reaches([{"sum": 7}])
 
 
 def slots_have_one_name_and_show_everywhere():
@@ -189,6 +205,10 @@ def jobs_follow_renames_and_copies_of_their_database():
 
 # ---- tokens and keys ----
 
+def id_of(token):
+    return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["jti"]
+
+
 def tokens_are_made_used_and_revoked_anywhere():
     with connect("shop", "ann") as c, connect("shop") as admin:
         admin.query("CREATE TABLE issued (k int)")
@@ -211,12 +231,41 @@ def tokens_are_made_used_and_revoked_anywhere():
 def a_token_logs_in_to_any_group_until_it_is_revoked():
     token = ask("shop", "SELECT rustdb_create_token('ann', '1h')", "ann")
     node = cluster().running()[0]
-    assert web.query(node, "SELECT current_user", database="mail", token=token).rows() == [["ann"]]
+    assert web.query(node, "SELECT current_user", database="mail", token=token).rows == [["ann"]]
     with contextlib.closing(web.websocket(node, "ann", "mail", token)) as session:
-        expect(session, "SELECT current_database()", "mail")
-        ask("shop", "SELECT rustdb_revoke_token(id) FROM rustdb_tokens", "ann")
+        child = value(session, "SELECT rustdb_create_token('ann', '30 days')")
+        expect(session, "SELECT count(*), max(expires_at) < now() + '61 min' FROM rustdb_tokens", "2|t")
+        ask("shop", f"SELECT rustdb_revoke_token('{id_of(token)}')", "ann")
         comes("mail", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'ann'", "0")
-    wait_until(lambda: web.query(node, "SELECT 1", database="mail", token=token).status == 401, "the refusal")
+    for ended in token, child:
+        wait_until(lambda t=ended: web.query(node, "SELECT 1", database="mail", token=t).status == 401, "the refusal")
+
+
+def a_wait_in_home_can_be_cancelled():
+    ask("postgres", "SELECT rustdb_create_key('contested')")
+    with connect("postgres") as holder, connect("shop") as waiter, concurrent.futures.ThreadPoolExecutor() as pool:
+        holder.query("BEGIN; SELECT rustdb_rotate_key('contested')")
+        waiter.query("BEGIN; SELECT rustdb_create_key('kept'); SAVEPOINT s")
+        waiting = start_blocked(pool, waiter, "SELECT rustdb_drop_key('contested')", holder)
+        waiter.cancel()
+        assert sqlstate(waiting.result) == "57014"
+        waiter.query("ROLLBACK TO s; COMMIT")
+        holder.query("SELECT rustdb_drop_key('contested'), rustdb_drop_key('kept'); COMMIT")
+
+
+def a_follower_uses_tokens_and_the_clusters_views():
+    token = ask("shop", "SELECT rustdb_create_token('ann', '1h')", "ann")
+    follower = next(node for node in cluster().running() if node is not node_of("shop"))
+    with contextlib.closing(follower.connect("postgres", "shop", cluster_route="local")) as c:
+        expect(c, "SELECT pg_is_in_recovery(), count(*) FROM rustdb_nodes", "t|3")
+        fails(c, "SELECT rustdb_rebalance()", "25006")
+        fails(c, "SELECT rustdb_create_token('ann', '1h')", "25006")
+        fails(c, "ALTER SYSTEM SET work_mem = '5MB'", "0A000")
+        expect(c, "SELECT pg_database_size('mail') > 0", "t")
+    answer = web.query(follower, "SELECT pg_is_in_recovery()", database="shop", token=token,
+                       headers={"rustdb-cluster-route": "local"})
+    assert answer.rows == [[True]]
+    ask("shop", f"SELECT rustdb_revoke_token('{id_of(token)}')")
 
 
 def named_keys_seal_in_every_group():
@@ -383,7 +432,20 @@ def background_work_goes_on_at_the_next_leader():
         cluster().settle(300)
 
 
+def a_tokens_session_outlasts_a_failover_of_home():
+    token = ask("shop", "SELECT rustdb_create_token('ann', '1h')", "ann")
+    home = cluster().leader()
+    database = next(name for name in ("shop", "mail") if node_of(name) is not home)
+    with contextlib.closing(web.websocket(node_of(database), "ann", database, token)) as session:
+        home.kill()
+        expect(session, f"SELECT role FROM rustdb_tokens WHERE id = '{id_of(token)}'", "ann")
+        expect(session, "SELECT 1 FROM pg_sleep(2)", "1")  # so its token has been checked again
+    home.start()
+    cluster().settle(300)
+
+
 def a_session_orders_and_awaits_a_switchover_of_home():
+    comes("shop", "SELECT bool_and(health = 'ok') FROM rustdb_health", "t")
     with connect("shop") as c:
         target = one(c, "SELECT min(node) FROM rustdb_replicas WHERE group_id = 1 AND role = 'follower' "
                         "AND node <> rustdb_node_id()")
@@ -392,12 +454,15 @@ def a_session_orders_and_awaits_a_switchover_of_home():
         expect(c, "SELECT node FROM rustdb_replicas WHERE group_id = 1 AND role = 'leader'", target)
 
 
-FAILOVERS = background_work_goes_on_at_the_next_leader, a_session_orders_and_awaits_a_switchover_of_home
+FAILOVERS = (background_work_goes_on_at_the_next_leader, a_tokens_session_outlasts_a_failover_of_home,
+             a_session_orders_and_awaits_a_switchover_of_home)
 with STACK:
-    tap.run(history_projections_and_analyze_work, slots_have_one_name_and_show_everywhere,
+    tap.run(history_projections_and_analyze_work, feeds_and_live_queries_work,
+            slots_have_one_name_and_show_everywhere,
             a_database_subscribes_to_one_of_another_group, dblink_and_postgres_fdw_reach_other_groups,
             jobs_run_in_their_group_and_in_others, jobs_follow_renames_and_copies_of_their_database,
-            tokens_are_made_used_and_revoked_anywhere, named_keys_seal_in_every_group,
+            tokens_are_made_used_and_revoked_anywhere, a_token_logs_in_to_any_group_until_it_is_revoked,
+            a_wait_in_home_can_be_cancelled, a_follower_uses_tokens_and_the_clusters_views, named_keys_seal_in_every_group,
             settings_reach_all_nodes_from_any_group, the_clusters_views_and_functions_keep_the_callers_rights,
             statistics_cover_all_groups, each_node_exports_the_workload_of_its_groups,
             a_role_has_one_connection_limit_and_one_last_login, a_role_has_one_allowlist,

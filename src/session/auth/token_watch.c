@@ -7,6 +7,7 @@
  */
 #include <limits.h>
 
+#include "session/cluster/cluster_wide.h"
 #include "session/core.h"
 
 enum { LOOK_EVERY_US = 200 * 1000, SWEEP_EVERY_US = 60 * 1000 * 1000, KNOWN_SPARE = 1024 };
@@ -21,6 +22,7 @@ typedef struct Watch {
     VEC(Holder) holders;
     U64Map known; /* the first bytes of a token's id, which are random -> CatToken.until_us */
     uint64_t known_version;
+    bool has_lost_home; /* in this look, so the other tokens do not each wait for that group again */
 } Watch;
 
 /* Without memory a session is left for the next look. */
@@ -49,10 +51,15 @@ static int64_t valid_until(Watch *w, const uint8_t token[TOKEN_ID_BYTES])
     if (u64map_get(&w->known, key, &known) && (int64_t)known > os_wall_us()) { /* it may have been renewed */
         return (int64_t)known;
     }
+    if (w->has_lost_home) {
+        return 0;
+    }
     err_clear(&err);
     ctx_init(&cx, &err, &w->engine->budget, NULL);
     cx.intr = &w->engine->credentials.stop;
-    if (engine_token(&cx, w->engine, token, &found) != ST_OK) {
+    const Status st = engine_token(&cx, w->engine, token, &found);
+    w->has_lost_home = wide_is_unreachable(st);
+    if (st != ST_OK) {
         log_error(w->engine->log, LOG_WARNING, &err, "checking the token of a session");
     } else if (!u64map_put(&w->known, key, (uint64_t)found.row.until_us)) {
         u64map_clear(&w->known);
@@ -65,6 +72,7 @@ static void look(Watch *w)
     Engine *e = w->engine;
     const uint64_t version = engine_credentials_version(e);
     w->holders.n = 0;
+    w->has_lost_home = false;
     sessions_each(e, note_holder, w);
     if (version != w->known_version || w->known.count > w->holders.n + KNOWN_SPARE) {
         u64map_clear(&w->known);
