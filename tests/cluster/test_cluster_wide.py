@@ -17,7 +17,7 @@ import sys
 import subscribers
 import tap
 import web
-from answers import expect, fails, one, rows, sqlstate, start_blocked, value, wait_for_value, wait_until
+from answers import expect, fails, one, rows, sqlstate, start_blocked, value, wait_for_session, wait_for_value, wait_until
 from logins import coming_from
 from pgwire import PgError
 from placement import create_databases, spread_cluster
@@ -209,6 +209,16 @@ def id_of(token):
     return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["jti"]
 
 
+@contextlib.contextmanager
+def blocked_request(node, database, token):
+    """Yields a request of the token that waits for an advisory lock, and the connection that holds the lock."""
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.closing(node.connect(database=database)) as holder:
+        holder.query("SELECT pg_advisory_lock(1)")
+        request = pool.submit(web.query, node, "SELECT 1 FROM pg_advisory_xact_lock(1)", database=database, token=token)
+        wait_for_session(holder, "wait_event = 'advisory'")
+        yield request, holder
+
+
 def tokens_are_made_used_and_revoked_anywhere():
     with connect("shop", "ann") as c, connect("shop") as admin:
         admin.query("CREATE TABLE issued (k int)")
@@ -232,11 +242,11 @@ def a_token_logs_in_to_any_group_until_it_is_revoked():
     token = ask("shop", "SELECT rustdb_create_token('ann', '1h')", "ann")
     node = cluster().running()[0]
     assert web.query(node, "SELECT current_user", database="mail", token=token).rows == [["ann"]]
-    with contextlib.closing(web.websocket(node, "ann", "mail", token)) as session:
-        child = value(session, "SELECT rustdb_create_token('ann', '30 days')")
-        expect(session, "SELECT count(*), max(expires_at) < now() + '61 min' FROM rustdb_tokens", "2|t")
+    (child,), = web.query(node, "SELECT rustdb_create_token('ann', '30 days')", database="mail", token=token).rows
+    assert ask("shop", "SELECT count(*), max(expires_at) < now() + '61 min' FROM rustdb_tokens", "ann") == "2|t"
+    with blocked_request(node, "mail", token) as (request, _):
         ask("shop", f"SELECT rustdb_revoke_token('{id_of(token)}')", "ann")
-        comes("mail", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'ann'", "0")
+        assert request.result().sqlstate == "57P01"
     for ended in token, child:
         wait_until(lambda t=ended: web.query(node, "SELECT 1", database="mail", token=t).status == 401, "the refusal")
 
@@ -436,10 +446,11 @@ def a_tokens_session_outlasts_a_failover_of_home():
     token = ask("shop", "SELECT rustdb_create_token('ann', '1h')", "ann")
     home = cluster().leader()
     database = next(name for name in ("shop", "mail") if node_of(name) is not home)
-    with contextlib.closing(web.websocket(node_of(database), "ann", database, token)) as session:
+    with blocked_request(node_of(database), database, token) as (request, holder):
         home.kill()
-        expect(session, f"SELECT role FROM rustdb_tokens WHERE id = '{id_of(token)}'", "ann")
-        expect(session, "SELECT 1 FROM pg_sleep(2)", "1")  # so its token has been checked again
+        expect(holder, f"SELECT role FROM rustdb_tokens WHERE id = '{id_of(token)}'", "ann")
+        holder.query("SELECT pg_sleep(2), pg_advisory_unlock(1)")  # by then the token has been checked again
+        assert request.result().rows == [[1]]
     home.start()
     cluster().settle(300)
 
