@@ -39,6 +39,39 @@ groups:
           summary: A group of shards would not survive the loss of another voter
           description: "See group {{ $labels.group }} in rustdb_replicas on {{ $labels.instance }}. Start its nodes."
 
+      - alert: RustDBGroupInternalErrors
+        expr: sum by (job, instance, group) (increase(rustdb_group_errors_total{class=~"58|XX"}[5m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Statements of a group fail with I/O errors, damaged data or internal errors
+          description: "The log has the causes for group {{ $labels.group }} on {{ $labels.instance }}."
+
+      - alert: RustDBGroupLongTransaction
+        expr: rustdb_group_oldest_transaction_seconds > 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: A transaction of a group has been open for over an hour
+          description: "It is in group {{ $labels.group }} on {{ $labels.instance }}. See pg_stat_activity."
+
+      - alert: RustDBGroupSlotLost
+        expr: rustdb_group_replication_slots{state="lost"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A replication slot of a group has lost its place
+          description: "It is in group {{ $labels.group }} on {{ $labels.instance }}. See pg_replication_slots."
+
+      - alert: RustDBGroupSlotInactive
+        expr: clamp_max(rustdb_group_replication_slots{state="inactive"}, 1) * ignoring (state) rustdb_group_replication_lag_bytes / 1e9 > 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Nobody reads a replication slot of a group, and changes pile up
+          description: "It is in group {{ $labels.group }} on {{ $labels.instance }}. See pg_replication_slots."
+
       - alert: RustDBClusterNodeDown
         expr: rustdb_cluster_member_up == 0 and on (job, instance) rustdb_cluster_is_leader == 1
         for: 2m

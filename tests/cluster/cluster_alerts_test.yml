@@ -43,9 +43,19 @@ tests:
       - {series: 'rustdb_group_has_leader{instance="ill", group="2"}', values: 0+0x40}
       - {series: 'rustdb_group_failure_tolerance{instance="well", group="2"}', values: 1+0x40}
       - {series: 'rustdb_group_failure_tolerance{instance="ill", group="2"}', values: 0+0x40}
+      - {series: 'rustdb_group_errors_total{instance="well", group="2", class="XX"}', values: 0+0x40}
+      - {series: 'rustdb_group_errors_total{instance="ill", group="2", class="XX"}', values: 0+1x40}
+      - {series: 'rustdb_group_oldest_transaction_seconds{instance="well", group="2"}', values: 5+0x40}
+      - {series: 'rustdb_group_oldest_transaction_seconds{instance="ill", group="2"}', values: 3000+60x40}
+      - {series: 'rustdb_group_replication_slots{instance="well", group="2", state="lost"}', values: 0+0x40}
+      - {series: 'rustdb_group_replication_slots{instance="ill", group="2", state="lost"}', values: 1+0x40}
+      - {series: 'rustdb_group_replication_slots{instance="well", group="2", state="inactive"}', values: 0+0x40}
+      - {series: 'rustdb_group_replication_slots{instance="ill", group="2", state="inactive"}', values: 1+0x40}
+      - {series: 'rustdb_group_replication_lag_bytes{instance="well", group="2"}', values: 2e9+0x40}
+      - {series: 'rustdb_group_replication_lag_bytes{instance="ill", group="2"}', values: 2e9+0x40}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 35m
         exp_samples:
           - {labels: '{instance="alone"}', value: 1}
-          - {labels: '{instance="ill"}', value: 14}
+          - {labels: '{instance="ill"}', value: 18}

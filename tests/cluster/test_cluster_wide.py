@@ -203,6 +203,26 @@ def jobs_follow_renames_and_copies_of_their_database():
         ask("postgres", f"DROP DATABASE {name} WITH (FORCE)")
 
 
+def jobs_move_with_their_database():
+    create_databases(cluster().leader(), "nomad")
+    ask("nomad", """CREATE EXTENSION pg_cron; CREATE TABLE nodes (id int);
+                    SELECT cron.schedule('where', '1 second', 'INSERT INTO nodes SELECT rustdb_node_id()')""")
+    for group in 2, 3, 1:
+        ask("postgres", f"SELECT rustdb_move_database('nomad', {group})")
+        cluster().settle()
+        ask("nomad", "DELETE FROM nodes")
+        comes("nomad", "SELECT DISTINCT id = rustdb_node_id() FROM nodes", "t")
+    ask("nomad", "SELECT cron.unschedule('where')")
+    comes("nomad", "SELECT count(*) FROM cron.job_run_details WHERE status = 'running'", "0")
+
+    ask("postgres", "SELECT rustdb_move_database('nomad', 2)")
+    cluster().settle()
+    with connect("nomad") as c:
+        fails(c, "SELECT rustdb_move_database('nomad', 3), rustdb_cluster_wait()", "55006")
+    cluster().settle()
+    ask("postgres", "DROP DATABASE nomad WITH (FORCE)")
+
+
 # ---- tokens and keys ----
 
 def id_of(token):
@@ -456,13 +476,14 @@ def a_tokens_session_outlasts_a_failover_of_home():
 
 
 def a_session_orders_and_awaits_a_switchover_of_home():
+    """The wait may end its session, because the lead of that group can move too."""
     comes("shop", "SELECT bool_and(health = 'ok') FROM rustdb_health", "t")
     with connect("shop") as c:
         target = one(c, "SELECT min(node) FROM rustdb_replicas WHERE group_id = 1 AND role = 'follower' "
                         "AND node <> rustdb_node_id()")
         c.query(f"SELECT rustdb_switchover({target})")
-        c.query("SELECT rustdb_cluster_wait()")
-        expect(c, "SELECT node FROM rustdb_replicas WHERE group_id = 1 AND role = 'leader'", target)
+    comes("shop", "SELECT rustdb_cluster_wait(); SELECT node FROM rustdb_replicas WHERE group_id = 1 AND role = 'leader'",
+          target)
 
 
 FAILOVERS = (background_work_goes_on_at_the_next_leader, a_tokens_session_outlasts_a_failover_of_home,
@@ -472,6 +493,7 @@ with STACK:
             slots_have_one_name_and_show_everywhere,
             a_database_subscribes_to_one_of_another_group, dblink_and_postgres_fdw_reach_other_groups,
             jobs_run_in_their_group_and_in_others, jobs_follow_renames_and_copies_of_their_database,
+            jobs_move_with_their_database,
             tokens_are_made_used_and_revoked_anywhere, a_token_logs_in_to_any_group_until_it_is_revoked,
             a_wait_in_home_can_be_cancelled, a_follower_uses_tokens_and_the_clusters_views, named_keys_seal_in_every_group,
             settings_reach_all_nodes_from_any_group, the_clusters_views_and_functions_keep_the_callers_rights,

@@ -36,6 +36,7 @@ typedef struct Cron {
     _Atomic uint32_t state;    /* CronState */
     _Atomic bool is_stale;     /* the jobs are to be read again */
     _Atomic bool has_searched; /* for the extension, since the server has started or come to lead */
+    _Atomic bool has_arrival;  /* a database has come from another group since the jobs were read */
     bool polls;                /* a table of jobs can change without its trigger */
     bool is_resuming;          /* the server has just started or come to lead, and the jobs have not been read since */
     Jobs jobs;                 /* sorted by key */
@@ -99,7 +100,7 @@ typedef struct Loading {
     Cron *cron;
     Oid database;
     Jobs jobs;
-    bool has_new_job;
+    bool has_new_job, follows_arrival;
     Error err;
 } Loading;
 
@@ -143,13 +144,29 @@ static Status take_trigger(void *arg, const Str *values)
     return ST_OK;
 }
 
+static bool has_runs(const Cron *c, Oid database)
+{
+    bool has = false;
+    for (size_t i = 0; i < c->runs.n && !has; i++) {
+        has = c->runs.v[i]->job.database == database;
+    }
+    return has;
+}
+
+/* Records the end of the runs that another scheduler has started. */
+static Status fail_runs(Session *s, const char *reason)
+{
+    return cron_query(s, "UPDATE cron.job_run_details SET status = 'failed', return_message = $1 WHERE status = 'running'",
+                      (const char *[]){reason, NULL}, NULL, NULL);
+}
+
 static Status read_jobs(Loading *l, Session *s)
 {
+    if (l->follows_arrival && !has_runs(l->cron, l->database)) {
+        TRY(fail_runs(s, "database moved"));
+    }
     if (l->cron->is_resuming) {
-        TRY(cron_query(s,
-                       "UPDATE cron.job_run_details SET status = 'failed', return_message = 'server restarted'"
-                       " WHERE status = 'running'",
-                       NULL, NULL, NULL));
+        TRY(fail_runs(s, "server restarted"));
         TRY(cron_query(s, "SELECT floor(extract(epoch FROM max(start_time)) / 60) FROM cron.job_run_details", NULL,
                        take_last_minute, l->cron));
     }
@@ -237,7 +254,7 @@ static Status resume_due_jobs(Cron *c, Error *err)
 static void load(Cron *c, Str only)
 {
     Engine *e = c->worker.engine;
-    Loading l = {.cron = c, .jobs.budget = &e->budget};
+    Loading l = {.cron = c, .jobs.budget = &e->budget, .follows_arrival = atomic_exchange(&c->has_arrival, false)};
     CronDatabases databases;
     err_clear(&l.err);
     c->polls = false;
@@ -550,6 +567,19 @@ static void look_again(Engine *e)
     }
 }
 
+static Status take_over_jobs(Session *s, Oid database)
+{
+    Cron *c = s->engine->cron;
+    bool is_installed = false;
+    TRY(cron_is_installed(&s->cx, &s->view, database, &is_installed));
+    if (c == NULL || !is_installed) {
+        return ST_OK;
+    }
+    atomic_store(&c->has_arrival, true);
+    atomic_store(&c->is_stale, true);
+    return cron_start(s->engine, &s->error);
+}
+
 static void stop(Engine *e)
 {
     Cron *c = e->cron;
@@ -582,6 +612,7 @@ const Contrib pg_cron_contrib = {
     .part.stop = stop,
     .part.release = release,
     .part.definitions_changed = look_again,
+    .part.database_arrived = take_over_jobs,
     .part.service = WIDE_CRON,
     .part.serve = cron_serve,
     .part.name_changed = cron_name_changed,
