@@ -53,6 +53,18 @@ static Status end_prepared(Session *s, Txn **io_txn, bool commits)
     return shard_end_prepared(s, io_txn, commits);
 }
 
+static void roll_back_to(Session *s, uint32_t savepoint)
+{
+    wide_forget_keys(s);
+    remote_roll_back_to(s, savepoint);
+}
+
+static void transaction_ended(Session *s, bool committed)
+{
+    wide_forget_keys(s);
+    remote_transaction_ended(s, committed);
+}
+
 const Distribution DISTRIBUTION = {
     .before_statement = remote_before_statement,
     .has_written = remote_has_written,
@@ -60,8 +72,8 @@ const Distribution DISTRIBUTION = {
     .before_commit = before_commit,
     .commit = shard_commit,
     .refuse_prepare = remote_refuse_prepare,
-    .roll_back_to = remote_roll_back_to,
-    .transaction_ended = remote_transaction_ended,
+    .roll_back_to = roll_back_to,
+    .transaction_ended = transaction_ended,
     .export_snapshot = remote_export_snapshot,
     .view_end = remote_view_end,
     .rest = remote_rest,

@@ -112,6 +112,7 @@ distributed_sources = files(
   'wide/calls.c',
   'wide/function_call.c',
   'wide/functions.c',
+  'wide/keys.c',
   'wide/sizes.c',
   'wide/statistics.c',
   'write/relocate.c',

@@ -82,6 +82,7 @@ static Status write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 static void session_ends(Session *s)
 {
     if (s->own->cluster.coordinator != NULL) {
+        wide_forget_keys(s);
         home_session_ends(s);
         remote_done(s);
     }

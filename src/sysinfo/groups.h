@@ -6,6 +6,7 @@
 #define RDB_SYSINFO_GROUPS_H
 
 #include "catalog/catalog.h"
+#include "catalog/rights/named_key.h"
 #include "lock/lock.h"
 #include "sysinfo/counts.h"
 #include "sysinfo/statements.h"
@@ -42,6 +43,22 @@ STATUS sysinfo_advisory_here(Ctx *cx, LockOwner *owner, const AdvisoryRequest *r
  */
 STATUS sysinfo_advisory(Ctx *cx, SysSession *session, const AdvisoryRequest *request, bool *out_is_done);
 
+/* A version of a named key by its id, or if `id` is 0 the newest version of the key with this name. */
+typedef struct SysKeyWish {
+    Str name;
+    Oid id;
+    int32_t version;
+} SysKeyWish;
+
+typedef struct SysOpenKey {
+    CatNamedKey key;
+    int32_t version;
+    SealKey secret;
+} SysOpenKey;
+
+/* Finds a named key in the view's group, checks that `role` may use it, and decrypts it. The caller wipes *out_key. */
+STATUS sysinfo_open_key(Ctx *cx, CatView *v, Oid role, const SysKeyWish *wish, SysOpenKey *out_key);
+
 /* One row of pg_stat_database. */
 typedef struct SysDatabaseCounts {
     DatabaseCounts counts;
@@ -70,6 +87,8 @@ typedef struct SysGroups {
     Status (*prepared)(void *arg, Ctx *cx, PreparedVisit *fn, void *fn_arg);
 
     /* The rest concerns only the groups with placed databases, and the home group. */
+    /* Opens a key as sysinfo_open_key does, if the session must get it from the home group. */
+    Status (*open_key)(void *arg, const SysKeyWish *wish, SysOpenKey *out_key, bool *out_is_elsewhere);
     /* Gets the counts of a database if another group keeps them. */
     Status (*database_counts)(void *arg, Ctx *cx, Oid database, SysDatabaseCounts *out_counts, bool *out_is_elsewhere);
     /* Adds the sizes that sysinfo_add_assigned_sizes finds in the database's owner, if that is another group. */

@@ -312,6 +312,14 @@ def named_keys_seal_in_every_group():
         expect(ann, unseal, "42")
         expect(ann, "SELECT name, version, roles FROM rustdb_keys", "cards|2|{postgres,ann}")
         assert ask("postgres", unseal) == "42"
+        for level in "REPEATABLE READ", "SERIALIZABLE":
+            c.query(f"BEGIN ISOLATION LEVEL {level}; UPDATE cards SET k = k WHERE k = 1; SELECT rustdb_rotate_key('cards')")
+            expect(c, unseal, "42")
+            c.query("COMMIT")
+        expect(ann, "SELECT version FROM rustdb_keys", "4")
+        version = "get_byte(rustdb_seal('', 'cards'), 8)"
+        expect(c, f"SELECT {version}, rustdb_rotate_key('cards'), {version}", "4|5|5")
+        fails(c, "BEGIN; SELECT rustdb_rotate_key('cards'); PREPARE TRANSACTION 'key'", "0A000")
         c.query("SELECT rustdb_drop_key('cards')")
         fails(ann, unseal, "42704")
 
@@ -449,7 +457,11 @@ def background_work_goes_on_at_the_next_leader():
     ask("shop", "SELECT cron.schedule('beat', '1 second', 'SELECT 1')")
     for database in "shop", "mail":
         node = node_of(database)
-        node.kill()
+        observer = next(name for name in ("postgres", "shop", "mail") if node_of(name) is not node)
+        with contextlib.closing(node_of(observer).connect(database=observer)) as c:
+            node.kill()
+            expect(c, f"SELECT count(numbackends) FROM pg_stat_database WHERE datname = '{database}'", "1")
+            expect(c, "SELECT count(*) < 9 FROM pg_replication_slots, pg_prepared_xacts", "t")
         comes("shop", "INSERT INTO orders SELECT max(id) + 1, 1 FROM orders RETURNING amount", "1")
         comes("mail", "SELECT 1", "1")
         node.start()

@@ -115,6 +115,7 @@ typedef struct Coordinator {
     const struct ObservedCall *observed; /* call/call.h; NULL = none */
     U64Map call_keys;                    /* call/choose.c */
     struct HomeClient *home;             /* home/home.h; NULL in home, and until it is needed */
+    struct KeyLoans *key_loans;          /* wide/keys.c; NULL = none */
     uint32_t last_id;                    /* of views and runs */
 
     /* Of the transaction: */

@@ -18,6 +18,7 @@ static WideHandler *const HANDLERS[WIDE_SERVICES] = {
     [WIDE_ROLE_SESSIONS] = role_sessions_serve,
     [WIDE_LAST_LOGINS] = wide_serve_last_logins,
     [WIDE_DATABASE_COUNTS] = wide_serve_database_counts,
+    [WIDE_NAMED_KEY] = wide_serve_named_key,
     [WIDE_SIZES] = wide_serve_sizes,
     [WIDE_STATEMENTS] = wide_serve_statements,
     [WIDE_RESET_STATEMENTS] = wide_serve_reset_statements,
@@ -117,6 +118,7 @@ const WideOps WIDE_OPS = {.ask = ask, .call_home = call_home};
 Status wide_call_to_write(Session *s, GroupId group, const WideRequest *request, StrBuf *answer)
 {
     ASSERT(request->patience == WIDE_ONCE);
+    wide_forget_keys(s);
     return send_request(&(Sending){&s->cx, s->engine, s, CALL_WRITES, group, request, answer});
 }
 

@@ -44,6 +44,14 @@ WideHandler wide_serve_database_counts, wide_serve_statements, wide_serve_reset_
 /* Frees what the session has cached of other groups' counts. */
 void wide_session_ends(Session *s);
 
+/* ---- keys.c ---- */
+
+/* Implements SysGroups.open_key. */
+STATUS wide_open_key(void *session, const SysKeyWish *wish, SysOpenKey *out_key, bool *out_is_elsewhere);
+WideHandler wide_serve_named_key;
+/* Wipes and frees the keys that the session has borrowed. */
+void wide_forget_keys(Session *s);
+
 /* ---- sizes.c ---- */
 
 /*

@@ -25,6 +25,7 @@ typedef enum WideService {
     WIDE_SLOT_NAME = 11,
     WIDE_CRON = 12,
     WIDE_SIZES = 13,
+    WIDE_NAMED_KEY = 14,
     WIDE_SERVICES
 } WideService;
 

@@ -15,6 +15,7 @@
  */
 #include "catalog/shard/whole.h"
 #include "os/thread.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/keys/keys.h"
 
 enum { FORMAT = 1, AT_ID = 1, AT_VERSION = 5, AT_POSITION = 9, AT_RANDOM = 17, AT_TAG = 29, AT_DATA = 45 };
@@ -23,10 +24,7 @@ STATIC_ASSERT(AT_TAG == AT_RANDOM + SEAL_RANDOM_BYTES && AT_DATA == AT_TAG + SEA
 typedef struct Sealing {
     SysRow call;
     Sealer *sealer;
-    /* What the last row used; `version` is 0 before the first. */
-    CatNamedKey key;
-    int32_t version;
-    SealKey secret;
+    SysOpenKey open; /* what the last row used; its version is 0 before the first */
 } Sealing;
 
 static Status not_sealed(const Sealing *s)
@@ -34,18 +32,46 @@ static Status not_sealed(const Sealing *s)
     return err_set(s->call.cx->err, ST_DATA_EXCEPTION, "value was not made by rustdb_seal, or has been changed");
 }
 
-static Status unwrap(Sealing *s, int32_t version)
+static Status refuse_lost_key(Ctx *cx)
+{
+    const Status st = err_set(cx->err, ST_UNDEFINED_OBJECT, "the key of this sealed value does not exist");
+    err_detail(cx->err, "It has been dropped, or the value comes from another data directory.");
+    return st;
+}
+
+static Status find_key(Ctx *cx, CatView *v, const SysKeyWish *wish, CatNamedKey *out_key)
+{
+    if (wish->id == 0) {
+        return sys_find_named_key(&(SysRow){.cx = cx, .view = v}, wish->name, out_key);
+    }
+    TRY(catalog_named_key_by_id(cx, v, wish->id, out_key));
+    return out_key->id != 0 ? ST_OK : refuse_lost_key(cx);
+}
+
+Status sysinfo_open_key(Ctx *cx, CatView *v, Oid role, const SysKeyWish *wish, SysOpenKey *out_key)
+{
+    CatNamedKey *key = &out_key->key;
+    bool may = false, found = false;
+    TRY(whole_require_home(cx, v, "a named key"));
+    TRY(find_key(cx, v, wish, key));
+    TRY(catalog_may_use_named_key(cx, v, key->id, role, &may));
+    if (!may) {
+        return err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for key \"%s\"", key->name);
+    }
+    out_key->version = wish->id != 0 ? wish->version : key->version;
+    TRY(catalog_named_key_secret(cx, v, key, out_key->version, &out_key->secret, &found));
+    return found ? ST_OK
+                 : err_set(cx->err, ST_UNDEFINED_OBJECT, "key \"%s\" has no version %d", key->name, out_key->version);
+}
+
+static Status open_key(Sealing *s, const SysKeyWish *wish)
 {
     const SysRow *r = &s->call;
-    bool may = false, found = false;
-    TRY(catalog_may_use_named_key(r->cx, r->view, s->key.id, r->session->role, &may));
-    if (!may) {
-        return err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for key \"%s\"", s->key.name);
+    bool is_elsewhere = false;
+    if (r->session->groups != NULL) {
+        TRY(r->session->groups->open_key(r->session->arg, wish, &s->open, &is_elsewhere));
     }
-    TRY(catalog_named_key_secret(r->cx, r->view, &s->key, version, &s->secret, &found));
-    s->version = version;
-    return found ? ST_OK
-                 : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "key \"%s\" has no version %d", s->key.name, version);
+    return is_elsewhere ? ST_OK : sysinfo_open_key(r->cx, r->view, r->session->role, wish, &s->open);
 }
 
 static SealNonce nonce_of(const uint8_t *value)
@@ -57,9 +83,8 @@ static Status seal_row(Sealing *s, const Vector *const *args, uint32_t row, Vect
 {
     Ctx *cx = s->call.cx;
     const Str data = strview_str(vec_at(args[0], row)), name = strview_str(vec_at(args[1], row));
-    if (s->version == 0 || !str_eq(name, str_from(s->key.name))) {
-        TRY(sys_find_named_key(&s->call, name, &s->key));
-        TRY(unwrap(s, s->key.version));
+    if (s->open.version == 0 || !str_eq(name, str_from(s->open.key.name))) {
+        TRY(open_key(s, &(SysKeyWish){.name = name}));
     }
     if (data.len > VALUE_BYTES_MAX - AT_DATA) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "value is too long to be sealed");
@@ -69,13 +94,13 @@ static Status seal_row(Sealing *s, const Vector *const *args, uint32_t row, Vect
         return ctx_nomem(cx, AT_DATA + data.len);
     }
     value[0] = FORMAT;
-    store_be32(value + AT_ID, s->key.id);
-    store_be32(value + AT_VERSION, (uint32_t)s->version);
+    store_be32(value + AT_ID, s->open.key.id);
+    store_be32(value + AT_VERSION, (uint32_t)s->open.version);
     os_random_bytes(value + AT_POSITION, AT_TAG - AT_POSITION);
     memcpy(value + AT_DATA, data.p, data.len);
     const SealNonce nonce = nonce_of(value);
     const SealText text = {.clear = {(const char *)value, AT_TAG}, .data = value + AT_DATA, .len = data.len};
-    sealer_seal(s->sealer, &s->secret, &nonce, text, value + AT_TAG);
+    sealer_seal(s->sealer, &s->open.secret, &nonce, text, value + AT_TAG);
     *(StrView *)vec_at(out, row) = strview_make((const char *)value, (uint32_t)(AT_DATA + data.len));
     return ST_OK;
 }
@@ -87,16 +112,10 @@ static Status use_key_of(Sealing *s, const uint8_t *value)
     if (value[0] != FORMAT || version <= 0) {
         return not_sealed(s);
     }
-    if (id == s->key.id && version == s->version) {
+    if (id == s->open.key.id && version == s->open.version) {
         return ST_OK;
     }
-    TRY(catalog_named_key_by_id(s->call.cx, s->call.view, id, &s->key));
-    if (s->key.id == 0) {
-        const Status st = err_set(s->call.cx->err, ST_UNDEFINED_OBJECT, "the key of this sealed value does not exist");
-        err_detail(s->call.cx->err, "It has been dropped, or the value comes from another data directory.");
-        return st;
-    }
-    return unwrap(s, version);
+    return id != 0 ? open_key(s, &(SysKeyWish){.id = id, .version = version}) : refuse_lost_key(s->call.cx);
 }
 
 static Status unseal_row(Sealing *s, const Vector *const *args, uint32_t row, Vector *out)
@@ -112,7 +131,7 @@ static Status unseal_row(Sealing *s, const Vector *const *args, uint32_t row, Ve
     memcpy(data, value + AT_DATA, len);
     const SealNonce nonce = nonce_of(value);
     const SealText text = {.clear = {sealed.p, AT_TAG}, .data = data, .len = len};
-    if (!sealer_open(s->sealer, &s->secret, &nonce, text, value + AT_TAG)) {
+    if (!sealer_open(s->sealer, &s->open.secret, &nonce, text, value + AT_TAG)) {
         return not_sealed(s);
     }
     *(StrView *)vec_at(out, row) = strview_make((const char *)data, (uint32_t)len);
@@ -125,7 +144,6 @@ static Status for_rows(RowFn *fn, FnCtx *fx, const Vector *const *args, const ui
 {
     Sealing s = {0};
     Status st = sys_begin(fx, &s.call);
-    st = st == ST_OK ? whole_require_home(fx->cx, s.call.view, "a named key") : st;
     st = st == ST_OK ? sealer_new(fx->cx->budget, fx->cx->err, &s.sealer) : st;
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         const ArenaMark mark = arena_mark(fx->cx->arena);
@@ -135,7 +153,7 @@ static Status for_rows(RowFn *fn, FnCtx *fx, const Vector *const *args, const ui
         arena_rewind(fx->cx->arena, mark);
     }
     sealer_free(s.sealer);
-    seal_wipe(&s.secret, sizeof s.secret);
+    seal_wipe(&s.open, sizeof s.open);
     return st;
 }
 
