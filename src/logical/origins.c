@@ -11,8 +11,8 @@ static Status may_change(Session *s, const SuperuserCall *call)
 {
     TRY(block_may_write(s, call->name));
     return session_owns_database(s) ? ST_OK
-                                          : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                                                    "replication origins are not supported outside the home group");
+                                    : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                              "replication origins are not supported outside the home group");
 }
 
 static Status named(Session *s, const SuperuserCall *call, Oid *out_id)

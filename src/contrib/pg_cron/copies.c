@@ -47,7 +47,8 @@ static const char *const QUERIES[] = {
 static Status is_removed_in_group(Session *s, const CronDatabase *database, const char *number, bool *out_is)
 {
     const char *answer = "";
-    const Status st = cron_query_in_group(&s->cx, s->engine, database, CRON_REMOVED, (const char *[]){number, ""}, &answer);
+    const Status st =
+        cron_query_in_group(&s->cx, s->engine, database, CRON_REMOVED, (const char *[]){number, ""}, &answer);
     if (st != ST_UNDEFINED_TABLE && st != ST_INVALID_SCHEMA_NAME) { /* otherwise it lacks the extension */
         TRY(st);
     }

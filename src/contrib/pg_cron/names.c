@@ -120,7 +120,8 @@ Status cron_name_changed(Session *s, const NameChange *c)
 {
     CatRowSet all;
     if (c->kind == NAME_EXTENSION) {
-        return strcmp(c->new_name, "pg_cron") == 0 && session_owns_database(s) ? cron_start(s->engine, &s->error) : ST_OK;
+        return strcmp(c->new_name, "pg_cron") == 0 && session_owns_database(s) ? cron_start(s->engine, &s->error)
+                                                                               : ST_OK;
     }
     if (c->kind != NAME_COPY && cron_is_unused(s->engine)) {
         return ST_OK;

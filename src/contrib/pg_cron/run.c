@@ -171,8 +171,11 @@ static Status run_as_owner(Ctx *cx, CronCommand *c, Session *s)
 /* C1 */
 Status cron_execute(Ctx *cx, CronWorker *w, CronCommand *io)
 {
-    const SessionOptions options = {
-        .user = io->user, .database = io->database, .application_name = "pg_cron", .pid = io->pid, .client_address = ""};
+    const SessionOptions options = {.user = io->user,
+                                    .database = io->database,
+                                    .application_name = "pg_cron",
+                                    .pid = io->pid,
+                                    .client_address = ""};
     Session *s = NULL;
     atomic_store(&w->pid, io->pid);
     TRY(session_open(cx, w->engine, &options, &s));
@@ -210,11 +213,13 @@ static Status record_outcome(Run *r, Status outcome)
     Session *s = NULL;
     if (outcome != ST_OK) {
         const int len = snprintf(r->command.message, sizeof r->command.message, "ERROR:  %s", r->err.message);
-        r->command.message[utf8_complete(r->command.message, len < CRON_MESSAGE_BYTES ? (size_t)len : CRON_MESSAGE_BYTES - 1)] = '\0';
+        r->command.message[utf8_complete(r->command.message,
+                                         len < CRON_MESSAGE_BYTES ? (size_t)len : CRON_MESSAGE_BYTES - 1)] = '\0';
         log_line(r->worker->engine->log, LOG_WARNING, "cron job %" PRId64 " failed: %s", r->key.id, r->err.message);
         err_clear(&r->err);
     } else if (logs_statements(r->worker->engine)) {
-        log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " completed: %s", r->key.id, r->command.message);
+        log_line(r->worker->engine->log, LOG_ASKED, "cron job %" PRId64 " completed: %s", r->key.id,
+                 r->command.message);
     }
     if (r->id[0] == '\0') {
         return ST_OK;

@@ -75,7 +75,8 @@ static Status search_databases(void *arg, Ctx *cx, CatView *v)
     for (const CatRow *row = all.rows; row < all.rows + all.n; row++) {
         const Str name = cat_get_str(&row->values[pg_database_datname]);
         const bool is_template = row->values[pg_database_datistemplate].u8 != 0;
-        const CronDatabase database = {cat_get_oid(&row->values[pg_database_oid]), catalog_group(v->catalog), is_template,
+        const CronDatabase database = {cat_get_oid(&row->values[pg_database_oid]), catalog_group(v->catalog),
+                                       is_template,
                                        !is_template && (search->only.len == 0 || str_eq(search->only, name))};
         bool is_installed = false;
         const Status st = cron_is_installed(cx, v, database.oid, &is_installed);
@@ -156,7 +157,8 @@ static bool has_runs(const Cron *c, Oid database)
 /* Records the end of the runs that another scheduler has started. */
 static Status fail_runs(Session *s, const char *reason)
 {
-    return cron_query(s, "UPDATE cron.job_run_details SET status = 'failed', return_message = $1 WHERE status = 'running'",
+    return cron_query(s,
+                      "UPDATE cron.job_run_details SET status = 'failed', return_message = $1 WHERE status = 'running'",
                       (const char *[]){reason, NULL}, NULL, NULL);
 }
 

@@ -83,8 +83,8 @@ static Status take_origin(Ctx *cx, WireReader *r, SessionOrigin *out_origin)
     TRY(wire_check(cx, r, bytes.len == sizeof *out_origin));
     const uint8_t *p = (const uint8_t *)bytes.p;
     TRY(wire_check(cx, r,
-                   p[offsetof(SessionOrigin, protocol)] < CLIENT_PROTOCOLS && p[offsetof(SessionOrigin, by_trust)] <= 1 &&
-                       p[offsetof(SessionOrigin, by_token)] <= 1));
+                   p[offsetof(SessionOrigin, protocol)] < CLIENT_PROTOCOLS &&
+                       p[offsetof(SessionOrigin, by_trust)] <= 1 && p[offsetof(SessionOrigin, by_token)] <= 1));
     memcpy(out_origin, p, sizeof *out_origin);
     return ST_OK;
 }

@@ -374,7 +374,8 @@ Status wide_serve_function(Session *s, Str request, StrBuf *answer)
     const StandIn *function = find_stand_in(s->engine, wire_take_text(&r));
     TRY(wire_check(&s->cx, &r, function != NULL));
     ASSERT(function != NULL);
-    if (function->destination == WRITES_HOME) { /* The client then gets its answer only when this group has committed. */
+    if (function->destination ==
+        WRITES_HOME) { /* The client then gets its answer only when this group has committed. */
         TRY(wire_check(&s->cx, &r, s->txn != NULL));
         session_note_catalog_changes(s);
     }

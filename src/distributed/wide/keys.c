@@ -99,7 +99,8 @@ Status wide_open_key(void *session, const SysKeyWish *wish, SysOpenKey *out_key,
     }
     KeyLoans *loans = co->key_loans;
     if (loans != NULL) { /* without memory the next row asks again */
-        loans->at[loans->n_taken++ % LOANS_MAX] = (KeyLoan){q, s->facts.statement_us, os_monotonic_us() + LOAN_US, *out_key};
+        loans->at[loans->n_taken++ % LOANS_MAX] =
+            (KeyLoan){q, s->facts.statement_us, os_monotonic_us() + LOAN_US, *out_key};
     }
     return ST_OK;
 }

@@ -202,7 +202,8 @@ static void merge_equal_keys(StatementRows *rows)
 
 static Status take_statements(Ctx *cx, Str records, StatementRows *io_rows)
 {
-    StatementRows all = {ARENA_ARRAY(cx->arena, StatementRow, io_rows->n + records.len / sizeof(StatementRecord) + 1), 0};
+    StatementRows all = {ARENA_ARRAY(cx->arena, StatementRow, io_rows->n + records.len / sizeof(StatementRecord) + 1),
+                         0};
     if (all.v == NULL) {
         return ctx_nomem(cx, records.len);
     }

@@ -36,7 +36,8 @@ WideHandler wide_serve_function;
 
 /* ---- statistics.c; the first four are for SysGroups ---- */
 
-STATUS wide_database_counts(void *session, Ctx *cx, Oid database, SysDatabaseCounts *out_counts, bool *out_is_elsewhere);
+STATUS wide_database_counts(void *session, Ctx *cx, Oid database, SysDatabaseCounts *out_counts,
+                            bool *out_is_elsewhere);
 STATUS wide_add_statements(void *session, Ctx *cx, bool with_texts, StatementRows *io_rows);
 STATUS wide_reset_statements(void *session, Ctx *cx, const StatementKey *filter);
 STATUS wide_last_logins(void *session, Ctx *cx, U64Map *io_times);

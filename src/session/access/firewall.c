@@ -203,8 +203,9 @@ static Status ask_home(Session *s, Question question, Entry *e)
         strbuf_append(&bytes, e->text.p, e->text.len);
     }
     const WideRequest request = {.service = WIDE_ALLOWLIST, .patience = WIDE_REPEATS, .bytes = strbuf_str(&bytes)};
-    const Status st = bytes.failed ? ctx_nomem(&s->cx, bytes.len)
-                                   : wide_ask_fixed(&s->cx, s->engine, GROUP_HOME, &request, &answered, sizeof answered);
+    const Status st = bytes.failed
+                          ? ctx_nomem(&s->cx, bytes.len)
+                          : wide_ask_fixed(&s->cx, s->engine, GROUP_HOME, &request, &answered, sizeof answered);
     strbuf_done(&bytes);
     e->has_row = answered.has_row != 0;
     e->is_allowed = answered.is_allowed != 0;

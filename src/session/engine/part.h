@@ -52,10 +52,10 @@ typedef struct EnginePart {
     void (*release)(Engine *e);                /* nothing reads the part's state any more */
 
     Status (*write_metrics)(Ctx *cx, Engine *e, StrBuf *out);
-    void (*definitions_changed)(Engine *e); /* a transaction with definitions has committed */
+    void (*definitions_changed)(Engine *e);               /* a transaction with definitions has committed */
     Status (*database_arrived)(Session *s, Oid database); /* from another group; it may be told more than once */
-    void (*settings_changed)(Engine *e);    /* the configuration has been read again */
-    void (*clients_resume)(Engine *e);      /* a request has found EngineStats.sampler_state other than busy */
+    void (*settings_changed)(Engine *e);                  /* the configuration has been read again */
+    void (*clients_resume)(Engine *e); /* a request has found EngineStats.sampler_state other than busy */
     Status (*name_changed)(Session *s, const NameChange *change); /* in the transaction of the definition */
     void (*session_ends)(Session *s);
     bool (*holds_session)(const Session *s); /* then the session cannot be reset for another client */

@@ -22,7 +22,8 @@ static uint64_t busy_time(SessionPrivate *own, int64_t until_us)
 {
     const struct Activity *a = &own->activity;
     spin_lock(&own->activity_lock);
-    const int64_t running_us = a->active ? (a->wait_start_us != 0 ? a->wait_start_us : until_us) - a->state_change_us : 0;
+    const int64_t running_us =
+        a->active ? (a->wait_start_us != 0 ? a->wait_start_us : until_us) - a->state_change_us : 0;
     const int64_t busy_us = a->active_us + running_us - a->waited_us;
     spin_unlock(&own->activity_lock);
     return busy_us > 0 && !own->options.internal ? (uint64_t)busy_us : 0;
