@@ -24,11 +24,20 @@
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
 enum { HELD_POLL_US = 50 * 1000 };
 
+/* With the start-up packet behind it, this is the state of a login that changes servers. It is sent as it lies in memory. */
+typedef struct ProvedLogin {
+    uint8_t role[4]; /* its OID */
+    SessionOrigin origin;
+} ProvedLogin;
+STATIC_ASSERT(sizeof(ProvedLogin) == 4 + sizeof(SessionOrigin), "it has no padding");
+
 struct Login {
     size_t body_bytes;
     WireStart start; /* points into `body` */
     RelayedClient from;
     bool is_served_here;
+    bool is_proved; /* to another server, as `proved` says */
+    ProvedLogin proved;
     GroupId owner; /* of the database, if it is placed */
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
@@ -273,12 +282,54 @@ static void log_authorized(Connection *c)
              l->attempt.who.user, l->attempt.who.database, encryption);
 }
 
+/* A client cannot be asked for its proof twice, so its login goes on at another server. Returns whether it does. */
+static bool leave_with_proof(Connection *c)
+{
+    const Login *l = pg(c)->login;
+    ProvedLogin proved = {.origin = l->attempt.who.origin};
+    StrBuf state;
+    store_u32(proved.role, l->attempt.who.role);
+    strbuf_init(&state, server_budget(c->server));
+    strbuf_append(&state, &proved, sizeof proved);
+    strbuf_append(&state, l->body, l->body_bytes);
+    const bool has_left = !state.failed && move_login(c, strbuf_str(&state), l->from.route);
+    strbuf_done(&state);
+    return has_left;
+}
+
+/* The first node's catalog may lag, or the database may have moved during the login. */
+static bool has_lost_database(Connection *c, Status refusal)
+{
+    const Login *l = pg(c)->login;
+    return pg(c)->is_fenced && (refusal == ST_CANNOT_CONNECT_NOW || refusal == ST_ADMIN_SHUTDOWN) &&
+           l->replication != REPLICATION_PHYSICAL && move_database_is_elsewhere(c, l->start.database);
+}
+
+/* A placed database shows that the first node is recent enough to take a login back. */
+static bool should_leave(const Connection *c)
+{
+    return c->relayed != NULL && pg(c)->login->owner != 0 && server_evicts(c->server);
+}
+
+static void refuse_session(Connection *c, const Error *cause)
+{
+    Error problem; /* Sending uses the scratch error. */
+    err_copy(&problem, cause);
+    if (!has_lost_database(c, problem.status) || !leave_with_proof(c)) {
+        login_log_refusal(c, &pg(c)->login->attempt, &problem);
+        connection_end(c, &problem);
+    }
+}
+
 /* The client has proved who it is, or was not asked to. */
 static void finish(Connection *c)
 {
     Server *s = c->server;
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
+    if (should_leave(c) && leave_with_proof(c)) {
+        return;
+    }
     err_clear(err);
     if (login_finish(c, &l->attempt, err) != ST_OK) {
         refuse_login(c, err);
@@ -299,8 +350,7 @@ static void finish(Connection *c)
     st = open_session(c, (Str){0});
     arena_reset(&c->scratch->arena);
     if (st != ST_OK) {
-        login_log_refusal(c, &l->attempt, err);
-        connection_end(c, err);
+        refuse_session(c, err);
         return;
     }
     say_welcome(c);
@@ -371,6 +421,16 @@ Status login_continue(Connection *c, Str carried)
 
 /* ---- proof ---- */
 
+static Status accept_earlier_proof(Connection *c, Error *err)
+{
+    Login *l = pg(c)->login;
+    if (l->attempt.who.role != load_u32(l->proved.role)) {
+        return err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" has changed during the login",
+                       l->attempt.who.user);
+    }
+    return login_proved_earlier(c, &l->attempt, &l->proved.origin, err);
+}
+
 static void begin_proof(Connection *c)
 {
     Login *l = pg(c)->login;
@@ -381,8 +441,12 @@ static void begin_proof(Connection *c)
                                   .credentials = {.user = l->start.user, .database = l->start.database},
                                   .may_trust = l->from.may_trust};
     err_clear(err);
-    if (login_begin(c, &request, err, &l->attempt) != ST_OK) {
+    if (login_begin(c, &request, err, &l->attempt) != ST_OK || (l->is_proved && accept_earlier_proof(c, err) != ST_OK)) {
         refuse_login(c, err);
+        return;
+    }
+    if (l->is_proved) {
+        finish(c);
         return;
     }
     switch (l->attempt.proof) {
@@ -552,7 +616,7 @@ static void begin_login(Connection *c)
 {
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
-    if (l->start.negotiate) {
+    if (l->start.negotiate && !l->is_proved) {
         negotiate(c, &l->start);
     }
     if (server_is_draining(c->server)) {
@@ -618,7 +682,7 @@ static void begin_seeking(Connection *c)
     if (!take_settings(c)) {
         return;
     }
-    l->is_served_here = c->relayed != NULL;
+    l->is_served_here = c->relayed != NULL || l->is_proved;
     if (login_routing(c, l->start.user, l->start.database, asked_key(l), err, &routing) != ST_OK) {
         connection_end(c, err);
         return;
@@ -648,7 +712,9 @@ static Str opening_of(const Connection *c)
 
 static bool may_park(const Connection *c)
 {
-    return pg(c)->seeks_node && pg(c)->login != NULL && c->relayed == NULL && c->tunnel == NULL && opening_of(c).len > 0;
+    const Login *l = pg(c)->login;
+    return pg(c)->seeks_node && l != NULL && !l->is_proved && c->relayed == NULL && c->tunnel == NULL &&
+           opening_of(c).len > 0;
 }
 
 bool login_park(Connection *c)
@@ -708,13 +774,14 @@ bool login_seek_node(Connection *c)
 
 /* ---- start-up packets ---- */
 
-static void begin_session(Connection *c, Str body)
+/* NULL: the connection ends. */
+static Login *login_new(Connection *c, Str body)
 {
     Error *err = &c->scratch->err;
     Login *l = mem_alloc0(server_budget(c->server), sizeof *l + body.len);
     if (l == NULL) {
         refuse(c, ST_OUT_OF_MEMORY, "out of memory");
-        return;
+        return NULL;
     }
     pg(c)->login = l;
     l->heard_us = os_monotonic_us();
@@ -725,14 +792,53 @@ static void begin_session(Connection *c, Str body)
     wire_set_phase(&pg(c)->in, WIRE_AUTH);
     if (wire_decode_start((Str){l->body, body.len}, err, &l->start) != ST_OK || connection_has_place(c, err) != ST_OK) {
         connection_end(c, err);
-        return;
+        return NULL;
     }
     connection_relayed_client(c, &l->from);
+    return l;
+}
+
+static void begin_session(Connection *c, Str body)
+{
+    const Login *l = login_new(c, body);
+    if (l == NULL) {
+        return;
+    }
     if (server_cluster(c->server) != NULL &&
         (l->from.protocol != CLIENT_POSTGRES || server_serves(c->server, CLIENT_POSTGRES))) {
         begin_seeking(c);
     } else {
         begin_login(c);
+    }
+}
+
+static Str packet_of(Str state)
+{
+    const size_t skipped = state.len < sizeof(ProvedLogin) ? state.len : sizeof(ProvedLogin);
+    return (Str){state.p + skipped, state.len - skipped};
+}
+
+Str login_database_of(Str state)
+{
+    WireStart start;
+    Error ignored;
+    err_clear(&ignored);
+    const bool is_sound = wire_decode_start(packet_of(state), &ignored, &start) == ST_OK && start.kind == WIRE_START_SESSION;
+    return is_sound ? start.database : STR_LIT("");
+}
+
+void login_resume(Connection *c, Str state, ClusterRoute route)
+{
+    ASSERT(login_database_of(state).len > 0);
+    err_clear(&c->scratch->err);
+    pg(c)->order = order_start();
+    connection_set_deadline(c, DEADLINE_LOGIN, engine_setting(server_engine(c->server), "authentication_timeout"));
+    Login *l = login_new(c, packet_of(state));
+    if (l != NULL) {
+        memcpy(&l->proved, state.p, sizeof l->proved);
+        l->is_proved = true;
+        l->from.route = route;
+        begin_seeking(c);
     }
 }
 

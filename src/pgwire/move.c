@@ -15,6 +15,9 @@
  *
  * A front that gives up the lead keeps its own sessions SEEKING, and parks them for its successor on the same node.
  *
+ * A login moves in the same way if its database turns out to be in another group, or if that group's server gives up
+ * its clients. Its parcel has no cancel key, and the state of the login in place of a session's.
+ *
  * A relay keeps no requests. So the old server says how many bytes it has used, and sends all later ones back.
  *
  * M1  Only a server's hello announces a parcel (RelayedClient.parcel_bytes), and the mark stands where a server begins a
@@ -24,7 +27,6 @@
  */
 #include "net/cluster/parked.h"
 #include "net/cluster/uplink.h"
-#include "net/login.h"
 #include "net/task.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
@@ -32,6 +34,7 @@
 #include "session/cluster/carry.h"
 #include "session/cluster/cluster_key.h"
 #include "session/cluster/ownership.h"
+#include "session/replica/reads.h"
 #include "session/replica/replica.h"
 
 enum {
@@ -61,7 +64,8 @@ typedef struct ReturnHead {
 typedef struct ParcelHead {
     int32_t told_pid;
     uint32_t key_group;
-    uint8_t route, secret_bytes;
+    uint8_t route;
+    uint8_t secret_bytes; /* 0 = it is a login */
     uint8_t goes_home; /* a group's server has turned it away */
     uint8_t skips_password;
     uint8_t secret[SECRET_BYTES];
@@ -117,9 +121,10 @@ static void give_up(Connection *c)
 static void put_parcel(const Connection *c, StrBuf *out)
 {
     const PgState *state = pg(c);
+    const bool was_at_leader = state->route == CLUSTER_ROUTE_DIRECT && !engine_is_follower(server_engine(c->server));
     ParcelHead head = {.told_pid = state->told_pid,
                        .key_group = state->key_group,
-                       .route = (uint8_t)state->route,
+                       .route = (uint8_t)(was_at_leader ? CLUSTER_ROUTE_LEADER : state->route),
                        .secret_bytes = state->secret_bytes,
                        .skips_password = state->skips_password};
     memcpy(head.secret, state->secret, sizeof head.secret);
@@ -158,27 +163,67 @@ static void return_requests(Connection *c)
     }
 }
 
+/* Sends the parcel in *io_bytes to the front, and frees it. False: the connection stays as it is. */
+static bool send_parcel(Connection *c, StrBuf *io_bytes)
+{
+    const Str requests = wire_pending(&pg(c)->in);
+    const size_t parcel_bytes = io_bytes->len;
+    ASSERT(outq_queued_bytes(&c->out) == 0); /* M2 */
+    strbuf_append(io_bytes, requests.p, requests.len);
+    bool has_left = !io_bytes->failed && parcel_bytes <= UINT32_MAX;
+    if (has_left && c->relayed == NULL) {
+        close_here(c);
+        move_take_parcel(c, strbuf_str(io_bytes), parcel_bytes);
+    } else if (has_left && move_is_behind_relay(c)) {
+        return_to_relay(c, strbuf_str(io_bytes), parcel_bytes);
+    } else if (has_left) {
+        has_left = connection_hand_back(c, strbuf_str(io_bytes), (uint32_t)parcel_bytes);
+    }
+    strbuf_done(io_bytes);
+    return has_left;
+}
+
 /* False: the session stays for now. */
 static bool leave(Connection *c)
 {
-    const Str requests = wire_pending(&pg(c)->in);
     StrBuf bytes;
-    ASSERT(outq_queued_bytes(&c->out) == 0); /* M2 */
     strbuf_init(&bytes, server_budget(c->server));
     put_parcel(c, &bytes);
-    const size_t parcel_bytes = bytes.len;
-    strbuf_append(&bytes, requests.p, requests.len);
-    bool has_left = !bytes.failed && parcel_bytes <= UINT32_MAX;
-    if (has_left && c->relayed == NULL) {
-        close_here(c);
-        move_take_parcel(c, strbuf_str(&bytes), parcel_bytes);
-    } else if (has_left && move_is_behind_relay(c)) {
-        return_to_relay(c, strbuf_str(&bytes), parcel_bytes);
-    } else if (has_left) {
-        has_left = connection_hand_back(c, strbuf_str(&bytes), (uint32_t)parcel_bytes);
+    return send_parcel(c, &bytes);
+}
+
+bool move_login(Connection *c, Str state, ClusterRoute route)
+{
+    const ParcelHead head = {.route = (uint8_t)route, .skips_password = pg(c)->skips_password};
+    StrBuf bytes;
+    (void)connection_flush(c, true);
+    if (outq_queued_bytes(&c->out) > 0 || c->broken) {
+        return false;
     }
-    strbuf_done(&bytes);
-    return has_left;
+    strbuf_init(&bytes, server_budget(c->server));
+    strbuf_append(&bytes, &head, sizeof head);
+    strbuf_append(&bytes, state.p, state.len);
+    return send_parcel(c, &bytes);
+}
+
+/* Returns the owner of the database, or 0 if it is common. A wrong answer costs another attempt. */
+static GroupId find_owner(Connection *c, Str database)
+{
+    Error ignored;
+    Ctx cx;
+    GroupId owner = 0;
+    err_clear(&ignored);
+    ctx_init(&cx, &ignored, server_budget(c->server), NULL);
+    cx.owner = c;
+    cx.wait_begin = worker_wait_begin;
+    cx.wait_end = worker_wait_end;
+    return engine_database_owner(&cx, server_engine(c->server), database, &owner) == ST_OK ? owner : 0;
+}
+
+bool move_database_is_elsewhere(Connection *c, Str database)
+{
+    const GroupId owner = find_owner(c, database);
+    return owner != 0 && (owner != GROUP_HOME ? owner : 0) != server_cluster(c->server)->group;
 }
 
 /* The key's shard may have moved since the login. */
@@ -258,7 +303,7 @@ static void end_for_database(Connection *c, const char *why)
 static void follow_database(Connection *c)
 {
     PgState *state = pg(c);
-    const char *why_pinned = !follows_leader(c)                       ? "The session's route ties it to its node."
+    const char *why_pinned = state->route == CLUSTER_ROUTE_LOCAL     ? "The session's route ties it to its node."
                              : !wire_is_between_messages(&state->in) ? "The session is in the middle of a message."
                                                                     : session_why_pinned(state->session);
     if (why_pinned != NULL || c->terminated) {
@@ -327,8 +372,33 @@ static ParcelHead head_of(const Move *m)
     ParcelHead head;
     ASSERT(m->bytes.len >= m->parcel_bytes && m->parcel_bytes >= sizeof head);
     memcpy(&head, m->bytes.p, sizeof head);
-    head.route = head.route == CLUSTER_ROUTE_ANY ? CLUSTER_ROUTE_ANY : CLUSTER_ROUTE_LEADER;
+    if (head.route > CLUSTER_ROUTE_DIRECT) {
+        head.route = CLUSTER_ROUTE_LEADER;
+    }
     return head;
+}
+
+static bool is_login(const Move *m)
+{
+    return head_of(m).secret_bytes == 0;
+}
+
+/* The carried state of the session, or the state of the login. */
+static Str state_of(const Move *m)
+{
+    return (Str){m->bytes.p + sizeof(ParcelHead), m->parcel_bytes - sizeof(ParcelHead)};
+}
+
+/* Empty if the parcel is malformed. */
+static Str database_of(const Move *m)
+{
+    Error ignored;
+    CarriedLogin who;
+    if (is_login(m)) {
+        return login_database_of(state_of(m));
+    }
+    err_clear(&ignored);
+    return carried_login(state_of(m), &ignored, &who) == ST_OK ? who.database : STR_LIT("");
 }
 
 static Str requests_of(const Move *m)
@@ -336,14 +406,34 @@ static Str requests_of(const Move *m)
     return (Str){m->bytes.p + m->parcel_bytes, m->bytes.len - m->parcel_bytes};
 }
 
-static void go_on_here(Connection *c)
+static void accept_offer(Connection *c)
 {
-    PgState *state = pg(c);
-    const Str requests = requests_of(state->move);
     if (move_is_behind_relay(c)) {
         outq_append(&c->out, &(char){RELAY_MARK}, 1);
         connection_sent(c, outq_commit(&c->out, LSN_NONE, NULL));
     }
+}
+
+/* False: the parcel is malformed. */
+static bool log_in_here(Connection *c)
+{
+    const Move *m = pg(c)->move;
+    if (database_of(m).len == 0) {
+        return false;
+    }
+    accept_offer(c);
+    pg(c)->skips_password = head_of(m).skips_password != 0;
+    login_resume(c, state_of(m), (ClusterRoute)head_of(m).route);
+    c->broken |= !wire_preload(&pg(c)->in, requests_of(m));
+    move_free(c);
+    return true;
+}
+
+static void go_on_here(Connection *c)
+{
+    PgState *state = pg(c);
+    const Str requests = requests_of(state->move);
+    accept_offer(c);
     state->order = (Order){ORDER_IDLE};
     state->has_logged_in = true;
     state->settings_seen = 0;
@@ -362,8 +452,11 @@ static bool open_here(Connection *c)
     PgState *state = pg(c);
     const Move *m = state->move;
     const ParcelHead head = head_of(m);
-    if (server_evicts(c->server)) {
+    if (server_evicts(c->server) || move_database_is_elsewhere(c, database_of(m))) {
         return false;
+    }
+    if (is_login(m)) {
+        return log_in_here(c);
     }
     state->told_pid = head.told_pid;
     state->key_group = head.key_group;
@@ -371,7 +464,7 @@ static bool open_here(Connection *c)
     state->secret_bytes = head.secret_bytes;
     state->skips_password = head.skips_password != 0;
     memcpy(state->secret, head.secret, sizeof state->secret);
-    const Status st = login_continue(c, (Str){m->bytes.p + sizeof head, m->parcel_bytes - sizeof head});
+    const Status st = login_continue(c, state_of(m));
     if (st == ST_OK) {
         go_on_here(c);
     } else if (st == ST_ADMIN_SHUTDOWN || st == ST_CANNOT_CONNECT_NOW || st == ST_CRASH_SHUTDOWN) {
@@ -440,19 +533,6 @@ static void collect(Connection *c)
     }
 }
 
-/* Returns the owner of the session's database, or 0 if it is common. A wrong answer costs another attempt. */
-static GroupId find_owner(Connection *c, const Move *m)
-{
-    Error ignored;
-    CarriedLogin who;
-    LoginRouting routing;
-    err_clear(&ignored);
-    const Str carried = {m->bytes.p + sizeof(ParcelHead), m->parcel_bytes - sizeof(ParcelHead)};
-    const bool is_found = carried_login(carried, &ignored, &who) == ST_OK &&
-                          login_routing(c, who.user, who.database, STR_LIT(""), &ignored, &routing) == ST_OK;
-    return is_found ? routing.owner : 0;
-}
-
 static void seek(Connection *c)
 {
     Move *m = pg(c)->move;
@@ -462,11 +542,17 @@ static void seek(Connection *c)
         task_wake_at(c, now_us + AGAIN_US);
         return;
     }
-    const GroupId owner = find_owner(c, m);
+    const GroupId owner = find_owner(c, database_of(m));
+    if (owner != 0 && head.goes_home != 0) { /* This node's catalog may lag, so the same group would refuse at once. */
+        m->bytes.p[offsetof(ParcelHead, goes_home)] = 0;
+        task_wake_at(c, now_us + HELD_POLL_US);
+        return;
+    }
     const bool goes_home = owner != 0 ? owner == GROUP_HOME : head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
     RelayedClient client;
     connection_relayed_client(c, &client);
-    client.route = goes_home || owner != 0 ? CLUSTER_ROUTE_LEADER : (ClusterRoute)head.route;
+    client.route = head.route == CLUSTER_ROUTE_ANY && (goes_home || owner != 0) ? CLUSTER_ROUTE_LEADER
+                                                                                : (ClusterRoute)head.route;
     client.parcel_bytes = (uint32_t)m->parcel_bytes;
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL,
                                .client = &client,
@@ -501,7 +587,8 @@ static void await_answer(Connection *c)
         m->phase = MOVE_SEEKING;
         task_wake_at(c, os_monotonic_us() + AGAIN_US);
     } else if (has_answer) {
-        relay_continue(c, first == RELAY_MARK ? requests_of(m) : STR_LIT(""), (Str){&first, first != RELAY_MARK});
+        relay_continue(c, first == RELAY_MARK ? requests_of(m) : STR_LIT(""), (Str){&first, first != RELAY_MARK},
+                       !is_login(m));
         move_free(c);
     }
 }

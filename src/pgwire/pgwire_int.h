@@ -105,6 +105,10 @@ bool login_seek_node(Connection *c);
 bool login_park(Connection *c);
 /* Opens a session from its carried state, under the cancel key in PgState. It sends nothing, and sets the scratch error. */
 STATUS login_continue(Connection *c, Str carried);
+/* Continues a login whose client has proved itself to another server, from the state that was given to move_login. */
+void login_resume(Connection *c, Str state, ClusterRoute route);
+/* Returns the name of the database in such a state, or an empty one if the state is malformed. */
+Str login_database_of(Str state);
 /* Wipes and frees the login state and any pending refusal. */
 void login_free(Connection *c);
 /* Unregisters the session's pid and releases its max_connections slot, if it has them. */
@@ -117,7 +121,7 @@ UplinkReuse relay_reuse(const Connection *c);
 /* Starts relaying the client over the connection's uplink, beginning with this start-up packet. */
 void relay_begin(Connection *c, Str packet);
 /* Starts relaying a session that has moved to the uplink's node, passing on the bytes already read from either side. */
-void relay_continue(Connection *c, Str requests, Str answers);
+void relay_continue(Connection *c, Str requests, Str answers, bool has_logged_in);
 /* Passes a cancel request on to the other nodes in turn, until one has its session. False: there is none to ask. */
 bool relay_cancel(Connection *c, Str packet, int32_t pid);
 /* Runs one turn of a relay: copies bytes in both directions, and ends the connection when the uplink has ended. */
@@ -144,6 +148,13 @@ bool move_if_due(Connection *c);
  * may be taken: a move holds the database and a wake-up follows, or the session leaves or ends as in move_if_due.
  */
 bool move_reserve_database(Connection *c);
+/*
+ * Sends a login that has no session yet to the server of `route` in its database's group, where login_resume gets `state`.
+ * Returns false if it cannot. Otherwise the login state is freed, and the connection may be closed.
+ */
+bool move_login(Connection *c, Str state, ClusterRoute route);
+/* Returns whether this server's catalog shows the database as placed in another group. */
+bool move_database_is_elsewhere(Connection *c, Str database);
 /* Starts receiving a moved session. `bytes` begin with its serialized state (the parcel), followed by requests; what
  * they lack of the parcel follows on the socket. */
 void move_take_parcel(Connection *c, Str bytes, size_t parcel_bytes);

@@ -357,10 +357,15 @@ static bool cluster_lets_on(Connection *c)
     if (pg(c)->seeks_node && (!login_seek_node(c) || c->fd < 0 || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
-    if (is_idle(c) && session_status(pg(c)->session) == 'I' && (move_if_due(c) || is_dismissed(c) || !move_reserve_database(c))) {
+    const bool is_between_transactions = is_idle(c) && session_status(pg(c)->session) == 'I';
+    if (is_between_transactions && (move_if_due(c) || is_dismissed(c))) {
         return false;
     }
-    return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
+    if (pg(c)->relay != NULL || pg(c)->move != NULL || (c->fence.state != FENCE_DOWN && !has_caught_up(c))) {
+        return false;
+    }
+    /* A follower knows only after the fence whether the database has left. */
+    return !is_between_transactions || move_reserve_database(c);
 }
 
 /* A server that stops lets the client of another node finish its transaction, and then move. */

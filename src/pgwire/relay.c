@@ -76,11 +76,11 @@ void relay_begin(Connection *c, Str packet)
     }
 }
 
-void relay_continue(Connection *c, Str requests, Str answers)
+void relay_continue(Connection *c, Str requests, Str answers, bool has_logged_in)
 {
     Relay *relay = relay_new(c);
     if (relay != NULL) {
-        relay->scan.has_logged_in = true;
+        relay->scan.has_logged_in = has_logged_in;
         pass_request(c, requests);
     }
     if (relay != NULL && answers.len > 0) {
