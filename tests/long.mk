@@ -116,11 +116,12 @@ test-via-follower: all plugin deps-test ## the SQL, isolation and client suites 
 	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
 
-cluster-sim: configure-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1), and a fifth as many with shards
+cluster-sim: configure-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1), a fifth as many with shards, and a twentieth with a moving database
 	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
 	@$(call with_plugin,$(BUILD)-test)
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
 	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 5 + 1)) --shards
+	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $$(($${CLUSTER_RUNS:-10000} / 20 + 1)) --databases
 
 .PHONY: service-soak
 service-soak: plugin deps-test ## three nodes on slow disks under pg-boss, with faults, restarts and a restore from S3, for SERVICE_MINUTES (120)
@@ -139,6 +140,10 @@ cluster-plants: configure-test ## show that each planted bug of a cluster is fou
 	        no_read_index no_invalidate sequence_state_kept; do \
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 100 || exit 1; done
 	$(BUILD)-test/tests/cluster/cluster_simulator --shards --fault silence_connections --plant silence_is_ignored --runs 100
+	for plant in write_after_switch move_misses_sequence move_misses_role; do \
+	    $(BUILD)-test/tests/cluster/cluster_simulator --databases --plant $$plant --runs 100 || exit 1; done
+	/usr/bin/python3 tests/cluster/test_database_moves.py $(BUILD)-test/rustdb all # these two stop a move by a plant
+	/usr/bin/python3 tests/cluster/test_database_move_nodes.py $(BUILD)-test/rustdb all
 	RDB_PLANT=stale_leader_keeps_channels RDB_CASE=reads_hang tests/cluster/test_cluster_health.py $(BUILD)-test/rustdb shards | grep '^not ok'
 	for pair in hang_syncs:hung_leader_keeps_clients hang_reads:hung_disk_is_healthy slow_leader:slow_disk_is_healthy \
 	        slow_all_disks:disks_are_not_compared fill_follower:all_members_acknowledge cut_link:cut_node_is_healthy \

@@ -37,6 +37,7 @@ cluster_scripts = [
   'test_cluster_silence',
   'test_cluster_storage',
   'test_cluster_wide',
+  'test_database_move_nodes',
   'test_database_moves',
 ]
 foreach name : cluster_scripts

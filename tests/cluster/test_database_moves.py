@@ -13,8 +13,8 @@ import sys
 
 import tap
 from answers import expect, fails, one, rows, wait_until
-from moves import (CATALOG, COPIED, COPYING, CREATED, MARKED, SCHEMA, STAGES, Writer, await_job, await_stage,
-                   job_of, long_value, move, order, stopping_at)
+from moves import (CATALOG, CAUGHT_UP, COPIED, COPYING, CREATED, MARKED, SCHEMA, STAGES, Writer, await_job, await_stage,
+                   job_of, long_value, move, order, stopping_at, waits_in)
 from placement import SPREAD
 from server import Server
 from shards import Shards
@@ -108,7 +108,8 @@ def everything_arrives():
         before = content_of("whole")
         move(admin, "whole", 2, 3, 1)
         after = content_of("whole")
-        assert not (differences := {key: (before[key], after.get(key)) for key in before if before[key] != after.get(key)})
+        differences = {key: (before[key], after.get(key)) for key in before if before[key] != after.get(key)}
+        assert not differences
         with connect("whole") as c:
             expect(c, "select nextval('unused'), nextval('down'), nextval('wide_id_seq')", "5|-3|301")
             expect(c, "select n_tup_ins from pg_stat_user_tables where relname = 'cold'", "20000")
@@ -162,40 +163,34 @@ def a_long_transaction_delays_the_move_and_nobody_else():
             expect(c, "select count(*) from keyed natural full join defined", "2")
 
 
-def write_in_each_stage(admin, name, server=None):
-    """Moves the database away and back, and checks it."""
-    writer, stages = Writer(1), (CREATED, MARKED, CATALOG, COPYING, COPIED)
-    with connect(name, server) as c:
-        writer.transact(c, 40)
-        admin.query("; ".join(f"select pg_advisory_lock({stage})" for stage in stages))
-        job = order(admin, name, 2)
-        for stage in stages:
-            await_stage(admin, stage)
-            for n in (20, 3, 3, 3):
-                writer.transact(c, n)
-            admin.query(f"select pg_advisory_unlock({stage})")
-    await_job(admin, job)
-    move(admin, name, 1)
-    with connect(name, server) as c:
-        writer.check(c)
-
-
 def writes_in_each_stage_arrive():
+    writer, stages = Writer(1), (CREATED, MARKED, CATALOG, COPYING, COPIED, CAUGHT_UP)
     with database("written") as admin:
-        write_in_each_stage(admin, "written")
+        with connect("written") as c:
+            writer.transact(c, 40)
+            admin.query("; ".join(f"select pg_advisory_lock({stage})" for stage in stages))
+            job = order(admin, "written", 2)
+            for stage in stages:
+                await_stage(admin, stage)
+                for n in (20, 3, 3, 3):
+                    writer.transact(c, n)
+                admin.query(f"select pg_advisory_unlock({stage})")
+        await_job(admin, job)
+        move(admin, "written", 1)
+        with connect("written") as c:
+            writer.check(c)
 
 
-def meanwhile(admin, name, statements, server=None):
-    """Runs the statements when all is copied, and moves the database back. Returns whether the move has begun anew."""
-    with connect(name, server) as c, connect(server=server) as watcher:
-        with stopping_at(admin, COPIED):
+def meanwhile(admin, name, statements):
+    """Runs the statements just before the switch, and moves the database back. Returns whether the move has begun anew."""
+    with connect(name) as c, connect() as watcher:
+        with stopping_at(admin, CAUGHT_UP):
             job = order(admin, name, 2)
-            await_stage(admin, COPIED)
+            await_stage(admin, CAUGHT_UP)
             for statement in statements:
                 c.query(statement)
             watcher.query(f"select pg_advisory_lock({CREATED})")
-        again = f"select from pg_locks where locktype = 'advisory' and objid = {CREATED} and not granted"
-        wait_until(lambda: rows(admin, again) or job_of(admin, job) != "running", "the end of the attempt")
+        wait_until(lambda: waits_in(admin, CREATED) or job_of(admin, job) != "running", "the end of the attempt")
         has_begun_anew = job_of(admin, job) == "running"
     await_job(admin, job)
     move(admin, name, 1)
@@ -224,21 +219,49 @@ DEFINITIONS = [
     ("alter sequence numbers restart 70", "select nextval('numbers') = 70"),
     ("select lo_create(5); comment on large object 5 is 'c'", "select obj_description(5, 'pg_largeobject') = 'c'"),
     ("drop owned by late; drop role late", "select to_regrole('late') is null"),
-    ("vacuum full keyed", "select count(*) = 1 from keyed")]
+    ("vacuum full keyed", "select count(*) = 1 from keyed"),
+    ("refresh materialized view counted", "select count = 1 from counted"),
+    ("alter type mood add value 'high'", "select 'high'::mood > 'low'")]
 
 
 def a_definition_makes_the_move_begin_anew():
-    with database("defined", SCHEMA + "; insert into keyed values (1)") as admin:
+    with database("defined", SCHEMA + """; create materialized view counted as select count(*) from keyed;
+                  insert into keyed values (1); create type mood as enum ('low')""") as admin:
         for statement, test in DEFINITIONS if IS_LONG else DEFINITIONS[:1]:
             assert meanwhile(admin, "defined", [statement]), statement
             with connect("defined") as c:
                 expect(c, test, "t")
 
 
+def a_concurrent_refresh_arrives():
+    with database("fresh", """create table t as select 1 as k; create materialized view v as table t;
+                              create unique index on v (k)""") as admin:
+        meanwhile(admin, "fresh", ["update t set k = 2", "refresh materialized view concurrently v"])
+        with connect("fresh") as c:
+            expect(c, "table v", "2")
+
+
+def an_obstacle_that_appears_late_is_heeded():
+    with database("late") as admin, connect("late") as c:
+        with stopping_at(admin, CAUGHT_UP):
+            job = order(admin, "late", 2)
+            await_stage(admin, CAUGHT_UP)
+            c.query("begin; insert into keyed values (1); prepare transaction 'late'")
+        wait_until(lambda: "prepared transactions" in job_of(admin, job, "detail"))
+        with stopping_at(admin, CAUGHT_UP):
+            await_stage(admin, CAUGHT_UP)
+            c.query("commit prepared 'late'")
+            c.query("select pg_create_logical_replication_slot('late', 'pgoutput')")
+        await_job(admin, job, "failed")
+        assert "replication slot" in job_of(admin, job, "detail")
+        expect(c, "select id, pg_drop_replication_slot('late') from keyed", "1|")
+
+
 def a_large_table_without_a_key_is_changed():
+    """The target first declines the last changes, because it must scan the table for them."""
     with database("heap", "create table heap as select g % 5000 as k, 0 as v from generate_series(1, 60000) g") as admin:
-        assert not meanwhile(admin, "heap", ["update heap set v = 1 where k % 3 = 0", "delete from heap where k % 2 = 0",
-                                             "update heap set v = v + 1"])
+        assert not meanwhile(admin, "heap", ["delete from heap where k = 0", "update heap set v = 1 where k % 3 = 0",
+                                             "delete from heap where k % 2 = 0", "update heap set v = v + 1"])
         with connect("heap") as c:
             expect(c, "select v, count(*) from heap group by 1 order by 1", "1|20004", "2|9996")
 
@@ -314,6 +337,7 @@ if HAS_PLANTS:
 if IS_LONG:
     CASES.append(a_subscription_goes_on)
 if IS_LONG and HAS_PLANTS:
-    CASES += [a_large_table_without_a_key_is_changed, a_move_resumes_after_a_kill_in_each_stage, a_group_without_space_refuses]
+    CASES += [a_concurrent_refresh_arrives, an_obstacle_that_appears_late_is_heeded, a_large_table_without_a_key_is_changed,
+              a_move_resumes_after_a_kill_in_each_stage, a_group_without_space_refuses]
 with groups() as SERVER:
     tap.run(*CASES)

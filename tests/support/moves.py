@@ -5,7 +5,7 @@ import random
 
 from answers import expect, one, rows, wait_until
 
-CREATED, MARKED, CATALOG, COPYING, COPIED, SWITCHING, SWITCHED, DROPPING = STAGES = range(11, 19)
+CREATED, MARKED, CATALOG, COPYING, COPIED, CAUGHT_UP, SWITCHING, SWITCHED, DROPPING = STAGES = range(11, 20)
 SCHEMA = """
     create table keyed (id int primary key, v int, long text); create index on keyed (v);
     create unlogged table loose (gone text, k bigint, v int); alter table loose drop column gone;
@@ -34,9 +34,12 @@ def move(admin, database, *groups):
         await_job(admin, order(admin, database, group))
 
 
+def waits_in(admin, stage):
+    return bool(rows(admin, f"select from pg_locks where locktype = 'advisory' and objid = {stage} and not granted"))
+
+
 def await_stage(admin, stage):
-    waiting = f"select from pg_locks where locktype = 'advisory' and objid = {stage} and not granted"
-    wait_until(lambda: rows(admin, waiting), f"stage {stage}", 300)
+    wait_until(lambda: waits_in(admin, stage), f"stage {stage}")
 
 
 @contextlib.contextmanager

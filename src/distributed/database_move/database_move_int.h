@@ -14,7 +14,7 @@
 /* The numbers are sent. Each has a row in serve.c. */
 typedef enum DatabaseOp {
     /* In the source: */
-    DB_INSPECT = 1, /* -> obstacle, bytes on disk */
+    DB_INSPECT = 1, /* -> obstacle, bytes of its pages */
     DB_OPEN = 2,    /* -> whether it has begun; false while a transaction is prepared */
     DB_COPY = 3,    /* -> batch, BatchFacts */
     DB_CHANGES = 4, /* bytes of the batch -> batch, BatchFacts */
@@ -127,6 +127,7 @@ typedef enum MoveStage {
     STAGE_DB_CATALOG,
     STAGE_DB_COPYING,
     STAGE_DB_COPIED,
+    STAGE_DB_CAUGHT_UP,
     STAGE_DB_SWITCHING,
     STAGE_DB_SWITCHED,
     STAGE_DB_DROPPING,

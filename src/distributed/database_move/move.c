@@ -58,8 +58,12 @@ static Status heed_cancel(Move *m)
     return m->partitioner->is_cancelled ? err_set(&m->session->error, ST_QUERY_CANCELED, "the move was cancelled") : ST_OK;
 }
 
+/* It also begins a new transaction, so that only the snapshot of the source holds back purge during a long move. */
 static Status report(Move *m, const char *doing)
 {
+    ASSERT(m->held_since_us == 0);
+    session_abort(m->session);
+    TRY(session_begin_read_committed(m->session));
     jobs_report(m->partitioner, "moving from group %u to group %u: %s", m->from, m->to, doing);
     return heed_cancel(m);
 }
@@ -344,6 +348,7 @@ static Status try_to_switch(Move *m, const char **out_obstacle)
         return ST_OK;
     }
     TRY(catch_up(m));
+    TRY(database_move_reach(m->session, STAGE_DB_CAUGHT_UP));
     TRY(database_job_claim(m->partitioner));
     TRY(heed_cancel(m));
     TRY(hold(m, true, out_obstacle));

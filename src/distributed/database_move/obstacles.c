@@ -15,7 +15,7 @@
 #include "sysinfo/groups.h"
 #include "txn/distributed.h"
 
-enum { SPACE_FACTOR = 2 }; /* the copy, and as much again for its log and for rows that are no longer compressed */
+enum { SPACE_FACTOR = 2 }; /* the copy, in which no row is frozen yet, and as much again for its log */
 
 static const struct {
     const char *text, *hint;
@@ -170,7 +170,7 @@ Status database_op_inspect(Session *s, Oid database, MoveMessage *request, StrBu
     SysSizes sizes = {0};
     TRY(move_took_all(&s->cx, request));
     TRY(obstacle_here(s, database, &obstacle));
-    TRY(sysinfo_database_sizes(&s->cx, &s->view, database, MEASURE_DISK, &sizes));
+    TRY(sysinfo_database_sizes(&s->cx, &s->view, database, MEASURE_LENGTH, &sizes));
     move_put(answer, obstacle);
     move_put(answer, (uint64_t)(sizes.table + sizes.indexes));
     return ST_OK;
