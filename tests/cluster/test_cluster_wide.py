@@ -17,7 +17,8 @@ import sys
 import subscribers
 import tap
 import web
-from answers import expect, fails, one, rows, sqlstate, start_blocked, value, wait_for_session, wait_for_value, wait_until
+from answers import (expect, fails, one, rows, sqlstate, start_blocked, value, wait_for_session, wait_for_value,
+                     wait_until)
 from logins import coming_from
 from pgwire import PgError
 from placement import create_databases, spread_cluster
@@ -136,7 +137,8 @@ def a_database_subscribes_to_one_of_another_group():
 
 def dblink_and_postgres_fdw_reach_other_groups():
     ask("mail", "CREATE TABLE letters AS SELECT 5 AS k")
-    options = ", ".join(f"{name} '{text}'" for name, text in re.findall(r"(host|port|dbname)=(\S+)", address_of("mail")))
+    parts = re.findall(r"(host|port|dbname)=(\S+)", address_of("mail"))
+    options = ", ".join(f"{name} '{text}'" for name, text in parts)
     with connect("shop") as c:
         c.query(f"""CREATE EXTENSION dblink; CREATE EXTENSION postgres_fdw;
                     CREATE SERVER mail FOREIGN DATA WRAPPER postgres_fdw OPTIONS ({options});
@@ -144,7 +146,8 @@ def dblink_and_postgres_fdw_reach_other_groups():
                     CREATE FOREIGN TABLE letters (k int) SERVER mail""")
         c.query("INSERT INTO letters VALUES (6)")
         expect(c, "SELECT sum(k) FROM letters", "11")
-        expect(c, f"SELECT * FROM dblink('{address_of('postgres')}', 'SELECT current_database()') t (d text)", "postgres")
+        expect(c, f"SELECT * FROM dblink('{address_of('postgres')}', 'SELECT current_database()') t (d text)",
+               "postgres")
 
 
 # ---- pg_cron ----
@@ -190,7 +193,8 @@ def jobs_follow_renames_and_copies_of_their_database():
     assert ask("second", "SELECT database FROM cron.job") == "second"
 
     restored = next(name for name in ("mail", "postgres") if node_of(name) is not node_of("second"))
-    ask(restored, """CREATE EXTENSION pg_cron; INSERT INTO cron.job (jobid, schedule, command, database, username, jobname)
+    ask(restored, """CREATE EXTENSION pg_cron;
+                     INSERT INTO cron.job (jobid, schedule, command, database, username, jobname)
                      VALUES (1, '1 second', 'SELECT 1', 'second', 'postgres', 'own')""")
     comes(restored, "SELECT database FROM cron.job", restored)
     ask(restored, "DROP EXTENSION pg_cron")
@@ -313,7 +317,8 @@ def named_keys_seal_in_every_group():
         expect(ann, "SELECT name, version, roles FROM rustdb_keys", "cards|2|{postgres,ann}")
         assert ask("postgres", unseal) == "42"
         for level in "REPEATABLE READ", "SERIALIZABLE":
-            c.query(f"BEGIN ISOLATION LEVEL {level}; UPDATE cards SET k = k WHERE k = 1; SELECT rustdb_rotate_key('cards')")
+            c.query(f"BEGIN ISOLATION LEVEL {level}; UPDATE cards SET k = k WHERE k = 1")
+            c.query("SELECT rustdb_rotate_key('cards')")
             expect(c, unseal, "42")
             c.query("COMMIT")
         expect(ann, "SELECT version FROM rustdb_keys", "4")
@@ -342,9 +347,9 @@ def settings_reach_all_nodes_from_any_group():
 
 
 def the_clusters_views_and_functions_keep_the_callers_rights():
-    views = ("id, address, status FROM rustdb_nodes", "* FROM rustdb_zones", "group_id, node, role FROM rustdb_replicas",
-             "* FROM rustdb_health", "id, kind FROM rustdb_cluster_jobs", "* FROM rustdb_node_settings",
-             "* FROM rustdb_encryption", "* FROM rustdb_backups", "* FROM rustdb_backup_check")
+    views = ("id, address, status FROM rustdb_nodes", "* FROM rustdb_zones", "* FROM rustdb_health",
+             "group_id, node, role FROM rustdb_replicas", "id, kind FROM rustdb_cluster_jobs",
+             "* FROM rustdb_node_settings", "* FROM rustdb_encryption", "* FROM rustdb_backups", "* FROM rustdb_backup_check")
     for user in "postgres", "ann":
         with connect("postgres", user) as home, connect("shop", user) as shop:
             for view in views:
@@ -353,10 +358,11 @@ def the_clusters_views_and_functions_keep_the_callers_rights():
                 wait_until(lambda: outcome(home) == outcome(shop) != "42P01", view)
     assert ask("shop", "SELECT count(*), count(address) FROM rustdb_nodes", "ann") == "3|0"
     with connect("shop") as c, connect("shop", "ann") as ann:
-        for call in ("rustdb_add_node('127.0.0.1:1')", "rustdb_drain_node(1)", "rustdb_remove_node(1)", "rustdb_encrypt()",
-                     "rustdb_switchover(1)", "rustdb_rebalance()", "rustdb_cluster_wait()"):
+        for call in ("rustdb_add_node('127.0.0.1:1')", "rustdb_drain_node(1)", "rustdb_remove_node(1)",
+                     "rustdb_encrypt()", "rustdb_switchover(1)", "rustdb_rebalance()", "rustdb_cluster_wait()"):
             fails(ann, f"SELECT {call}", DENIED)
-        c.query("CREATE FUNCTION addresses() RETURNS int8 SECURITY DEFINER RETURN (SELECT count(address) FROM rustdb_nodes)")
+        c.query("""CREATE FUNCTION addresses() RETURNS int8 SECURITY DEFINER
+                   RETURN (SELECT count(address) FROM rustdb_nodes)""")
         expect(ann, "SELECT addresses()", "3")
         fails(c, "SELECT rustdb_switchover(99)", "42704")
         fails(c, "BEGIN READ ONLY; SELECT rustdb_rebalance()", "25006")
@@ -378,7 +384,8 @@ def statistics_cover_all_groups():
         mail.query("UPDATE counted SET k = 0 WHERE k <= 77")
         mail.query("BEGIN; CREATE TABLE undecided (); PREPARE TRANSACTION 'in mail'")
         size = value(mail, "SELECT pg_database_size('mail')")
-        updates = "SELECT datname, rows FROM pg_stat_statements JOIN pg_database ON oid = dbid WHERE query LIKE 'UPDATE counted%'"
+        updates = """SELECT datname, rows FROM pg_stat_statements JOIN pg_database ON oid = dbid
+                     WHERE query LIKE 'UPDATE counted%' """
         for c in shop, home:
             expect(c, "SELECT tup_updated >= 77, numbackends > 0 FROM pg_stat_database WHERE datname = 'mail'", "t|t")
             expect(c, updates, "mail|77")
@@ -400,8 +407,8 @@ def statistics_cover_all_groups():
 
 def each_node_exports_the_workload_of_its_groups():
     def updated():
-        return sum(int(n) for node in cluster().running() for n in re.findall(
-            r'^rustdb_group_rows_total\{group="\d+",operation="update"\} (\d+)', wait_until(lambda n=node: n.page("/metrics")), re.MULTILINE))
+        pages = "".join(wait_until(lambda n=node: n.page("/metrics")) for node in cluster().running())
+        return sum(map(int, re.findall(r'rustdb_group_rows_total\{group="\d+",operation="update"\} (\d+)', pages)))
     ask("mail", "CREATE TABLE measured AS SELECT generate_series(1, 5000) AS k")
     before = updated()
     ask("mail", "UPDATE measured SET k = 0")
@@ -494,8 +501,8 @@ def a_session_orders_and_awaits_a_switchover_of_home():
         target = one(c, "SELECT min(node) FROM rustdb_replicas WHERE group_id = 1 AND role = 'follower' "
                         "AND node <> rustdb_node_id()")
         c.query(f"SELECT rustdb_switchover({target})")
-    comes("shop", "SELECT rustdb_cluster_wait(); SELECT node FROM rustdb_replicas WHERE group_id = 1 AND role = 'leader'",
-          target)
+    leader = "SELECT node FROM rustdb_replicas WHERE group_id = 1 AND role = 'leader'"
+    comes("shop", f"SELECT rustdb_cluster_wait(); {leader}", target)
 
 
 FAILOVERS = (background_work_goes_on_at_the_next_leader, a_tokens_session_outlasts_a_failover_of_home,
@@ -507,7 +514,8 @@ with STACK:
             jobs_run_in_their_group_and_in_others, jobs_follow_renames_and_copies_of_their_database,
             jobs_move_with_their_database,
             tokens_are_made_used_and_revoked_anywhere, a_token_logs_in_to_any_group_until_it_is_revoked,
-            a_wait_in_home_can_be_cancelled, a_follower_uses_tokens_and_the_clusters_views, named_keys_seal_in_every_group,
+            a_wait_in_home_can_be_cancelled, a_follower_uses_tokens_and_the_clusters_views,
+            named_keys_seal_in_every_group,
             settings_reach_all_nodes_from_any_group, the_clusters_views_and_functions_keep_the_callers_rights,
             statistics_cover_all_groups, each_node_exports_the_workload_of_its_groups,
             a_role_has_one_connection_limit_and_one_last_login, a_role_has_one_allowlist,

@@ -227,6 +227,7 @@ static Status serve_work(Session *s, const Head *head, Str texts, StrBuf *answer
     for (unsigned i = 0; i < TEXTS; i++) {
         const char *end = texts.len > 0 ? memchr(texts.p, '\0', texts.len) : NULL;
         TRY(wide_check(&s->cx, end != NULL));
+        ASSERT(end != NULL);
         w.texts[i] = texts.p;
         texts = (Str){end + 1, texts.len - (size_t)(end + 1 - texts.p)};
     }

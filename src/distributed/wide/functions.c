@@ -66,8 +66,9 @@ static Status call_begin(FnCtx *fx, Call *out)
 {
     const SysSession *sys = fx->facts->session;
     if (sys == NULL) {
-        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
-                       fx->call->fn->name);
+        (void)err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
+                      fx->call->fn->name);
+        return ST_FEATURE_NOT_SUPPORTED;
     }
     Session *s = sys->arg;
     *out = (Call){.fx = fx, .session = s, .function = find_stand_in(s->engine, str_from(fx->call->fn->src))};
@@ -92,25 +93,10 @@ static void begin_request(Call *c, uint32_t n_rows)
     wire_put_u32(&c->request, n_rows);
 }
 
-/* An alias may declare other types than the function has, and the other group goes by the function's own. */
-static Status check_signature(const Call *c)
-{
-    const FnRow *own = c->function->own.fn;
-    bool is_same = c->fx->call->nargs == own->nargs && c->fx->call->result.oid == own->rettype;
-    for (unsigned i = 0; is_same && i < own->nargs; i++) {
-        is_same = c->fx->call->args[i].phys == value_type_of(own->args[i]).phys;
-    }
-    return is_same ? ST_OK
-                   : err_set(c->fx->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                             "function %s has other types than %s, and cannot run in another group",
-                             c->fx->call->fn->name, own->name);
-}
-
 static Status send_to(Call *c, GroupId group)
 {
     Session *s = c->session;
     WideRequest request = {.service = WIDE_FUNCTION, .patience = WIDE_ONCE, .bytes = strbuf_str(&c->request)};
-    TRY(check_signature(c));
     if (c->request.failed) {
         return ctx_nomem(c->fx->cx, c->request.len);
     }
@@ -182,7 +168,7 @@ static Status choose_group(const Call *c, const void *first_arg, GroupId *out_gr
 {
     *out_group = session_group(c->session);
     if (c->function->destination == FOLLOWS_SLOT) {
-        TRY(check_signature(c));
+        ASSERT(first_arg != NULL);
         return find_slot(c, first_arg, out_group);
     }
     if (session_defers_to_home(c->session)) {

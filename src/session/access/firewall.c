@@ -184,7 +184,7 @@ typedef struct Answered {
     uint8_t has_row, is_allowed;
 } Answered;
 
-static Status answer_here(Session *s, Question question, Entry *e)
+static Status answer_here(Session *s, unsigned question, Entry *e)
 {
     return question == QUESTION_ADD
                ? add_here(s, e)
@@ -222,7 +222,7 @@ Status statement_firewall_serve(Session *s, Str request, StrBuf *answer)
     Entry e = {.engine = s->engine, .role = asked.role, .text = request, .fingerprint = asked.fingerprint};
     memcpy(e.digest, asked.digest, sizeof e.digest);
     TRY(txn_await_definitions(&s->cx, s->engine->txns));
-    TRY(answer_here(s, (Question)asked.question, &e));
+    TRY(answer_here(s, asked.question, &e));
     strbuf_append(answer, &(Answered){e.has_row, e.is_allowed}, sizeof(Answered));
     return ST_OK;
 }

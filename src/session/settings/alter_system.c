@@ -45,6 +45,7 @@ static Status check_value(Session *s, SettingId id, Str text)
 {
     SettingValue value;
     StrBuf canonical;
+    ASSERT(id < SETTING_COUNT);
     strbuf_init(&canonical, &s->budget);
     const Status st = setting_read(&setting_defs[id], text, &canonical, &s->error, &value);
     strbuf_done(&canonical);
@@ -62,6 +63,7 @@ static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks
     Engine *e = s->engine;
     StrBuf before, after;
     Status st = ST_OK;
+    ASSERT(s->superuser || id < SETTING_COUNT);
     AclMode granted = ACL_ALTER_SYSTEM; /* a superuser, and whom one has given the parameter, may set any value */
     TRY(s->superuser
             ? ST_OK
@@ -238,6 +240,7 @@ static Status reset_all(Session *s)
 static Status set_parameter(Session *s, SettingId id, Str value)
 {
     char buf[CANONICAL_BYTES], warning[BARE_TIME_WARNING_BYTES];
+    ASSERT(id < SETTING_COUNT);
     const char *name = setting_defs[id].name;
     TRY(setting_canonical(s, str_from(name), &value, buf));
     TRY(check_value(s, id, value));
