@@ -275,7 +275,8 @@ Turn exchange_run(Connection *task, uint32_t signals)
     if (UNLIKELY(x->owes_answer)) {
         engine_note_answered(server_engine(x->server));
     }
-    atomic_store_explicit(&task->traits, 0, memory_order_relaxed); /* Relaxed: a late look only makes a switchover wait. */
+    atomic_store_explicit(&task->traits, 0,
+                          memory_order_relaxed); /* Relaxed: a late look only makes a switchover wait. */
     task_end(task);
     connection_wake_after(task, x->connection, SIGNAL_WAKE);
     exchange_release(x);

@@ -66,7 +66,7 @@ typedef struct ParcelHead {
     uint32_t key_group;
     uint8_t route;
     uint8_t secret_bytes; /* 0 = it is a login */
-    uint8_t goes_home; /* a group's server has turned it away */
+    uint8_t goes_home;    /* a group's server has turned it away */
     uint8_t skips_password;
     uint8_t secret[SECRET_BYTES];
 } ParcelHead;
@@ -305,7 +305,7 @@ static void follow_database(Connection *c)
     PgState *state = pg(c);
     const char *why_pinned = state->route == CLUSTER_ROUTE_LOCAL     ? "The session's route ties it to its node."
                              : !wire_is_between_messages(&state->in) ? "The session is in the middle of a message."
-                                                                    : session_why_pinned(state->session);
+                                                                     : session_why_pinned(state->session);
     if (why_pinned != NULL || c->terminated) {
         end_for_database(c, why_pinned != NULL ? why_pinned : "The session has been terminated.");
         return;
@@ -548,15 +548,18 @@ static void seek(Connection *c)
         task_wake_at(c, now_us + HELD_POLL_US);
         return;
     }
-    const bool goes_home = owner != 0 ? owner == GROUP_HOME : head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
+    const bool goes_home =
+        owner != 0 ? owner == GROUP_HOME : head.goes_home != 0 || now_us - m->since_us > GROUP_AWAITED_US;
     RelayedClient client;
     connection_relayed_client(c, &client);
-    client.route = head.route == CLUSTER_ROUTE_ANY && (goes_home || owner != 0) ? CLUSTER_ROUTE_LEADER
-                                                                                : (ClusterRoute)head.route;
+    client.route =
+        head.route == CLUSTER_ROUTE_ANY && (goes_home || owner != 0) ? CLUSTER_ROUTE_LEADER : (ClusterRoute)head.route;
     client.parcel_bytes = (uint32_t)m->parcel_bytes;
     const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL,
                                .client = &client,
-                               .group = goes_home ? 0 : owner != 0 ? owner : head.key_group,
+                               .group = goes_home    ? 0
+                                        : owner != 0 ? owner
+                                                     : head.key_group,
                                .needs_group = owner != 0,
                                .opening = strbuf_str(&m->bytes),
                                .reuse = relay_reuse(c),

@@ -69,9 +69,9 @@ typedef struct ClusterSocket {
 
 /* A client that one server of a node passes to another, with its own socket. */
 typedef struct HandedClient {
-    ClusterSocket socket; /* `tls` is NULL in clear */
-    Str hello;            /* as for server_adopt */
-    Str opening;          /* all that has been read of it, after the handshake of TLS */
+    ClusterSocket socket;        /* `tls` is NULL in clear */
+    Str hello;                   /* as for server_adopt */
+    Str opening;                 /* all that has been read of it, after the handshake of TLS */
     const struct Uplink *uplink; /* of a parked relay, whose state the opening is; otherwise NULL */
 } HandedClient;
 

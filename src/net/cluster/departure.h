@@ -28,7 +28,8 @@ enum {
     CLIENT_DISMISSIBLE = 1U << 1, /* a stop of the node would end it, and another node could serve it */
     CLIENT_PASSED_ON = 1U << 2,   /* this node has its socket, but home's engine here has no session for it */
     CLIENT_IS_ABSENT = 1U << 3,   /* another node keeps the connection for its next client */
-    CLIENT_AWAITS_GROUP = 1U << 4, /* a further group runs its request, whose answer is lost if this server is deposed */
+    CLIENT_AWAITS_GROUP =
+        1U << 4, /* a further group runs its request, whose answer is lost if this server is deposed */
 };
 
 /* Counts the connections that have this trait, including those of the node's other groups. It scans all connections. */

@@ -75,8 +75,9 @@ const char *server_why_group_unready(const Server *s, uint32_t group, ClusterRou
     }
     const ServerCluster *ops = s->cluster.ops;
     if (route == CLUSTER_ROUTE_LOCAL) { /* Any node can relay. */
-        return ops->leader_of_group(ops->arg, group) != 0 ? server_why_unready(s, route)
-                                                          : "the database's group has no leader that this node can reach";
+        return ops->leader_of_group(ops->arg, group) != 0
+                   ? server_why_unready(s, route)
+                   : "the database's group has no leader that this node can reach";
     }
     Readiness r = {group, route, "this node has no open replica of the database's group"};
     ops->each_group_server(ops->arg, ask_group, &r);

@@ -245,7 +245,8 @@ bool server_take_over(Server *s, const HandedClient *client)
 {
     const Protocol *protocol = NULL;
     const char *why = NULL;
-    Connection *c = serves_route(s, client->hello) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
+    Connection *c =
+        serves_route(s, client->hello) ? new_connection(s, client->hello, client->socket, &protocol, &why) : NULL;
     if (c != NULL) {
         c->relayed->is_handed = true;
         begin_serving(c, protocol, client->opening, c->relayed->parcel_bytes);

@@ -21,7 +21,7 @@ typedef struct RelayedClient {
     uint32_t parcel_bytes; /* so many bytes, before the client's, describe a session that goes on; 0 = it logs in */
     bool is_reusable;      /* the connection between the nodes may serve another client after this one (reuse.h) */
     uint8_t reuse_key[REUSE_KEY_BYTES];
-    bool is_handed;        /* this server has the client's own socket; not sent */
+    bool is_handed; /* this server has the client's own socket; not sent */
 } RelayedClient;
 
 /* Describes the connection's client, whether it is relayed or not. For a direct client `route` is the default. */

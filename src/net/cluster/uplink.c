@@ -425,9 +425,11 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         return ST_WOULD_BLOCK;
     }
     if (!is_chosen) {
-        const Status st = order->needs_group && order->group != 0
-                              ? err_set(err, ST_CANNOT_CONNECT_NOW, "group %u, which has the database, has no leader that this node can reach", order->group)
-                              : err_set(err, ST_CANNOT_CONNECT_NOW, "the cluster has no leader that this node can reach");
+        const Status st =
+            order->needs_group && order->group != 0
+                ? err_set(err, ST_CANNOT_CONNECT_NOW,
+                          "group %u, which has the database, has no leader that this node can reach", order->group)
+                : err_set(err, ST_CANNOT_CONNECT_NOW, "the cluster has no leader that this node can reach");
         err_detail(err, "A leader needs a majority of the voting nodes.");
         return st;
     }

@@ -35,14 +35,14 @@ typedef struct Uplink {
 typedef struct UplinkOrder {
     const Protocol *protocol; /* the other node serves the uplink with its `when_relayed` */
     const RelayedClient *client;
-    uint32_t group;   /* see ServerCluster.choose */
-    bool is_sticky;   /* likewise */
-    bool needs_group; /* no other group may stand in for `group` */
-    Str opening;      /* see HandedClient; without one the client's socket stays with this server */
+    uint32_t group;    /* see ServerCluster.choose */
+    bool is_sticky;    /* likewise */
+    bool needs_group;  /* no other group may stand in for `group` */
+    Str opening;       /* see HandedClient; without one the client's socket stays with this server */
     UplinkReuse reuse; /* whether one that uplink_keep has kept will do */
-    bool is_last;     /* no attempt will follow this one, so it is given the longest time */
-    bool waits_on;    /* the caller bounds the wait, in place of CLUSTER_PATIENCE_US */
-    int64_t since_us; /* the client waits since then */
+    bool is_last;      /* no attempt will follow this one, so it is given the longest time */
+    bool waits_on;     /* the caller bounds the wait, in place of CLUSTER_PATIENCE_US */
+    int64_t since_us;  /* the client waits since then */
 } UplinkOrder;
 
 /*
