@@ -71,7 +71,8 @@ def await_spread_leads():
 def answers_by_protocol(node, sql, database="shop", headers=None):
     """The first value of the query's result, as an integer, by each protocol that has requests."""
     metadata = (headers or {}).items()
-    with grpc_client.Client(node, database, metadata=metadata) as grpc, Flight(node, database, metadata=metadata) as flight:
+    with (grpc_client.Client(node, database, metadata=metadata) as grpc,
+          Flight(node, database, metadata=metadata) as flight):
         return [web.query(node, sql, database=database, headers=headers).rows[0][0],
                 int(web.neon(node, sql, database=database, headers=headers).rows[0][0]),
                 int(grpc.execute(sql).rows[0][0]), flight.column(sql)[0]]
@@ -220,14 +221,15 @@ def costly_queries_run_on_a_follower_of_the_owner():
         s.query("create table costly as select generate_series(1, 1000) as id")
         s.query("set cluster_offload_cost = 0")
         before = metric(owner, name)
-        wait_until(lambda: one(s, "select sum(id) from costly") == "500500" and metric(owner, name) > before, "a follower")
+        wait_until(lambda: one(s, "select sum(id) from costly") == "500500" and metric(owner, name) > before,
+                   "an offloaded query")
 
 
 def a_cancel_request_works_at_every_node():
     for front, route in zip(c.nodes * 3, ["leader"] * 3 + ["replica"] * 3 + ["direct"] * 3):
         node = c.nodes[(c.nodes.index(front) + len(route)) % 3]
-        with (contextlib.closing(connect(front, cluster_route=route)) as s, contextlib.closing(node.connect()) as canceller,
-              concurrent.futures.ThreadPoolExecutor() as threads):
+        with (contextlib.closing(connect(front, cluster_route=route)) as s,
+              contextlib.closing(node.connect()) as canceller, concurrent.futures.ThreadPoolExecutor() as threads):
             canceller.cancel_key = s.cancel_key
             sleep = threads.submit(sqlstate, s.query, "select pg_sleep(600)")
             wait_until(lambda canceller=canceller, sleep=sleep: canceller.cancel() or sleep.done(), "the cancel")

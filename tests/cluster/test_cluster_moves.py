@@ -154,7 +154,8 @@ def libpq(wanted):
 
 
 def handshakes(node):
-    return int(re.findall(rb"\nrustdb_cluster_relay_handshakes_total (\d+)", web.request(node, "GET", "/metrics").body)[0])
+    metrics = web.request(node, "GET", "/metrics").body
+    return int(re.findall(rb"\nrustdb_cluster_relay_handshakes_total (\d+)", metrics)[0])
 
 
 def direct_sessions_need_no_relay_and_follow_the_leader():
