@@ -174,21 +174,21 @@ struct HttpExchange {
     StrBuf kept;     /* all of the body that has been read, while the request may still go to another server */
     size_t kept_max; /* 0: `kept` is not complete */
     StrBuf returned; /* the start of the body, which a server has declined; it is read again first */
-    bool has_body;
-    bool has_principal;
-    bool waits_anonymously;
     Principal principal;
     HttpSession *session;
     Lsn gate;
     ClusterRoute cluster_route;
+    bool has_body;
+    bool has_principal;
+    bool waits_anonymously;
     bool is_placed;        /* cluster_place has succeeded */
     bool is_fenced;        /* the route runs here, behind the task's fence */
     bool had_session;      /* so the route may have run a statement */
     bool is_declined;      /* another server must run the route, which has had no effect here */
     bool may_move;         /* this node has the client, and any group may own the database */
-    int64_t declined_us;   /* when a server first declined such a request; 0 = none has */
     bool owes_answer;      /* see engine_owe_answer */
     HttpRelay *relay;      /* NULL unless another node runs the route */
+    int64_t declined_us;   /* when a server first declined a request that may move; 0 = none has */
     int64_t deadline_us;   /* http_set_deadline; 0 = none */
     int64_t not_before_us; /* the connection holds back the answer to a refused login so long; 0 = none */
     int64_t awaited_until_us;
