@@ -2,7 +2,7 @@
 
     tests/cluster/test_cluster_wide.py PROGRAM [all]
 
-The cases share one cluster. `all` adds the failovers.
+The cases share one cluster. `all` adds moves and failovers.
 """
 import base64
 import concurrent.futures
@@ -349,7 +349,8 @@ def settings_reach_all_nodes_from_any_group():
 def the_clusters_views_and_functions_keep_the_callers_rights():
     views = ("id, address, status FROM rustdb_nodes", "* FROM rustdb_zones", "* FROM rustdb_health",
              "group_id, node, role FROM rustdb_replicas", "id, kind FROM rustdb_cluster_jobs",
-             "* FROM rustdb_node_settings", "* FROM rustdb_encryption", "* FROM rustdb_backups", "* FROM rustdb_backup_check")
+             "* FROM rustdb_node_settings", "* FROM rustdb_encryption", "* FROM rustdb_backups",
+             "* FROM rustdb_backup_check")
     for user in "postgres", "ann":
         with connect("postgres", user) as home, connect("shop", user) as shop:
             for view in views:
@@ -505,14 +506,13 @@ def a_session_orders_and_awaits_a_switchover_of_home():
     comes("shop", f"SELECT rustdb_cluster_wait(); {leader}", target)
 
 
-FAILOVERS = (background_work_goes_on_at_the_next_leader, a_tokens_session_outlasts_a_failover_of_home,
-             a_session_orders_and_awaits_a_switchover_of_home)
+LONG = (jobs_move_with_their_database, background_work_goes_on_at_the_next_leader,
+        a_tokens_session_outlasts_a_failover_of_home, a_session_orders_and_awaits_a_switchover_of_home)
 with STACK:
     tap.run(history_projections_and_analyze_work, feeds_and_live_queries_work,
             slots_have_one_name_and_show_everywhere,
             a_database_subscribes_to_one_of_another_group, dblink_and_postgres_fdw_reach_other_groups,
             jobs_run_in_their_group_and_in_others, jobs_follow_renames_and_copies_of_their_database,
-            jobs_move_with_their_database,
             tokens_are_made_used_and_revoked_anywhere, a_token_logs_in_to_any_group_until_it_is_revoked,
             a_wait_in_home_can_be_cancelled, a_follower_uses_tokens_and_the_clusters_views,
             named_keys_seal_in_every_group,
@@ -520,4 +520,4 @@ with STACK:
             statistics_cover_all_groups, each_node_exports_the_workload_of_its_groups,
             a_role_has_one_connection_limit_and_one_last_login, a_role_has_one_allowlist,
             a_ban_covers_the_groups_of_its_node,
-            *(FAILOVERS if "all" in sys.argv[2:] else ()))
+            *(LONG if "all" in sys.argv[2:] else ()))
