@@ -118,8 +118,10 @@ static bool run_all(Simulator *s)
     for (; runs < o->runs && (runs == 0 || has_time(s)); runs++) {
         if (!passes(s, o->seed + runs)) {
             printf("# to see it: cluster_simulator --seed %" PRIu64 "%s%s%s --verbose\n", o->seed + runs,
-                   o->has_databases ? " --databases" : o->has_shards ? " --shards" : "", o->fault != NULL ? " --fault " : "",
-                   o->fault != NULL ? o->fault : "");
+                   o->has_databases ? " --databases"
+                   : o->has_shards  ? " --shards"
+                                    : "",
+                   o->fault != NULL ? " --fault " : "", o->fault != NULL ? o->fault : "");
             failures++;
             continue;
         }
@@ -140,10 +142,14 @@ static bool run_all(Simulator *s)
 static bool parse_options(int argc, char **argv, Options *o)
 {
     static const struct option known[] = {
-        {"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
-        {"seconds", required_argument, NULL, 't'}, {"plant", required_argument, NULL, 'p'},
-        {"fault", required_argument, NULL, 'f'},   {"verbose", no_argument, NULL, 'v'},
-        {"shards", no_argument, NULL, 'g'},        {"databases", no_argument, NULL, 'd'},
+        {"seed", required_argument, NULL, 's'},
+        {"runs", required_argument, NULL, 'r'},
+        {"seconds", required_argument, NULL, 't'},
+        {"plant", required_argument, NULL, 'p'},
+        {"fault", required_argument, NULL, 'f'},
+        {"verbose", no_argument, NULL, 'v'},
+        {"shards", no_argument, NULL, 'g'},
+        {"databases", no_argument, NULL, 'd'},
         {0},
     };
     *o = (Options){.seed = 1, .runs = 1};

@@ -315,7 +315,8 @@ void run_world(void *world)
     spies_watch(w);
     machine_start(&w->machines[0]);
     for (unsigned i = 0; i < n_clients; i++) {
-        must(w, os_thread_start("client", i < CLIENTS ? client_main : tenant_client_main, w, NULL, &clients[i]), NULL, "starting a thread");
+        must(w, os_thread_start("client", i < CLIENTS ? client_main : tenant_client_main, w, NULL, &clients[i]), NULL,
+             "starting a thread");
     }
     settle(w);
     if (w->has_shards) {

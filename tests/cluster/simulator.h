@@ -39,8 +39,8 @@ typedef struct Visit {
     Ctx cx;
     Error err;
     const char *database; /* NULL = postgres */
-    bool is_patient;     /* its session has no statement_timeout */
-    const char *running; /* the text of its statements; NULL = none */
+    bool is_patient;      /* its session has no statement_timeout */
+    const char *running;  /* the text of its statements; NULL = none */
     int64_t running_since_us;
     StrBuf rows; /* of the last statement: values with "|" after each */
 } Visit;
@@ -144,9 +144,9 @@ static inline uint64_t draw(World *w, uint64_t bound)
 void machine_init(World *w, unsigned number);
 void machine_start(Machine *m); /* nothing if it runs, or is no member */
 typedef enum Ending { END_ORDERLY, END_KILL, END_POWER_CUT } Ending;
-void machine_stop(Machine *m, Ending how); /* nothing if it is down */
-void machine_cut_power(Machine *m);        /* the first half of END_POWER_CUT, which takes no time */
-void machines_revive(World *w);            /* reaps, and starts all members */
+void machine_stop(Machine *m, Ending how);           /* nothing if it is down */
+void machine_cut_power(Machine *m);                  /* the first half of END_POWER_CUT, which takes no time */
+void machines_revive(World *w);                      /* reaps, and starts all members */
 void machine_end_visits(Machine *m, Engine *engine); /* which is closing */
 /* Frees the nodes that have ended by themselves, if they had a reason. */
 void machines_reap(World *w);

@@ -1,6 +1,7 @@
 /*
- * With --databases: a database that moves between the groups, and its clients. They write numbered notes, which draw from a
- * sequence, and during some moves they create a role and grant it a privilege. All of that must be there at the end.
+ * With --databases: a database that moves between the groups, and its clients. They write numbered notes, which draw
+ * from a sequence, and during some moves they create a role and grant it a privilege. All of that must be there at the
+ * end.
  *
  * A client finds the owner by trying the engines that lead, since the others refuse its login.
  */
@@ -158,10 +159,11 @@ void move_database(World *w)
     if (t->n_moves == MOVES_MAX) {
         return;
     }
-    (void)snprintf(text, sizeof text,
-                   "SELECT rustdb_move_database('tenant', (array_agg(DISTINCT group_id))[1 + %u %% count(DISTINCT group_id)::int])"
-                   " FROM rustdb_shards",
-                   ++t->n_moves);
+    (void)snprintf(
+        text, sizeof text,
+        "SELECT rustdb_move_database('tenant', (array_agg(DISTINCT group_id))[1 + %u %% count(DISTINCT group_id)::int])"
+        " FROM rustdb_shards",
+        ++t->n_moves);
     w->idle_until_us = 0;
     t->busy_until_us = os_monotonic_us() + 4 * SECONDS;
     t->grant_at_us = draw(w, 2) == 0 ? os_monotonic_us() + (int64_t)draw(w, 1500) * MS : 0;

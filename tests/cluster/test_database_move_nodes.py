@@ -2,8 +2,8 @@
 
     tests/cluster/test_database_move_nodes.py PROGRAM [all]
 
-`all` kills each party in each stage, and prints the pause under pgbench. A build without slow checks skips the cases that
-need planted code.
+`all` kills each party in each stage, and prints the pause under pgbench. A build without slow checks skips the cases
+that need planted code.
 """
 import concurrent.futures
 import contextlib
@@ -184,12 +184,13 @@ def pgbench(*arguments):
 def longest_latency_during(action):
     """In ms, of pgbench at 50 transactions a second, none of which may fail."""
     def await_commits():
-        before = one(c, "select count(*) from pgbench_history")
-        wait_until(lambda: load.poll() is not None or one(c, f"select count(*) > {before} + 100 from pgbench_history") == "t")
+        count = "select count(*) from pgbench_history"
+        before = int(one(c, count))
+        wait_until(lambda: load.poll() is not None or int(one(c, count)) > before + 100)
 
     command = pgbench("-n", "-c", "4", "-M", "prepared", "-R", "50", "-T", "3600", "-l")
     with tempfile.TemporaryDirectory() as folder, session("bench") as c:
-        with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as load:
+        with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as load:
             try:
                 await_commits()
                 action()
@@ -198,7 +199,8 @@ def longest_latency_during(action):
                 load.send_signal(signal.SIGALRM)  # This ends pgbench as its time limit does.
             assert load.wait() == 0, load.stderr.read()
         expect(c, "select (select sum(abalance) from pgbench_accounts) = (select sum(delta) from pgbench_history)", "t")
-        return max(int(line.split()[2]) for line in next(pathlib.Path(folder).iterdir()).read_text().splitlines()) // 1000
+        log = next(pathlib.Path(folder).iterdir()).read_text(encoding="ascii")
+        return max(int(line.split()[2]) for line in log.splitlines()) // 1000
 
 
 def the_pause_under_pgbench():
@@ -219,7 +221,8 @@ def the_pause_under_pgbench():
 
 CASES = [no_transaction_fails_under_load, a_move_is_ordered_from_the_database_itself]
 if HAS_PLANTS:
-    CASES += [the_source_serves_no_old_row_once_the_target_has_committed, the_source_fails_over_while_its_part_is_prepared]
+    CASES += [the_source_serves_no_old_row_once_the_target_has_committed,
+              the_source_fails_over_while_its_part_is_prepared]
 if IS_LONG:
     CASES += [scheduled_jobs_and_projections_go_on, the_pause_under_pgbench]
 if IS_LONG and HAS_PLANTS:

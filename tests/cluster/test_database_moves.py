@@ -2,8 +2,8 @@
 
     tests/cluster/test_database_moves.py PROGRAM [all]
 
-`all` adds the slower cases. Only the home group serves clients here, so a database makes a round trip before it is read.
-A build without slow checks skips the cases that need planted code. test_database_move_nodes.py has real nodes.
+`all` adds the slower cases. Only the home group serves clients here, so a database makes a round trip before it is
+read. A build without slow checks skips the cases that need planted code. test_database_move_nodes.py has real nodes.
 """
 import contextlib
 import os
@@ -29,16 +29,19 @@ EVERYTHING = f"""
     create domain positive as int check (value > 0);
     create collation numbers (provider = icu, locale = 'en-u-kn');
     create function twice(int) returns int language sql immutable return 2 * $1;
-    create table wide (id serial primary key, gone int, m mood, p pair, d positive, word text collate numbers, long text,
-                       tags int[], during int4range, at point, e vector(3), doc jsonb, exclude using gist (during with &&));
+    create table wide (id serial primary key, gone int, m mood, p pair, d positive, word text collate numbers,
+                       long text, tags int[], during int4range, at point, e vector(3), doc jsonb,
+                       exclude using gist (during with &&));
     insert into wide (m, p, d, word, long, tags, during, at, e, doc)
-        select (array['low', 'high'])[g % 2 + 1]::mood, (g, 'low')::pair, g, 'w' || g, case when g % 100 = 0 then {long_value(3000)} end,
-               array[g, g % 7], int4range(g, g + 1), point(g, g), array[g, g % 5, 1]::vector, jsonb_build_object('k', g % 9)
+        select (array['low', 'high'])[g % 2 + 1]::mood, (g, 'low')::pair, g, 'w' || g,
+               case when g % 100 = 0 then {long_value(3000)} end, array[g, g % 7], int4range(g, g + 1), point(g, g),
+               array[g, g % 5, 1]::vector, jsonb_build_object('k', g % 9)
         from generate_series(1, 300) g;
     alter table wide drop column gone, add column added int default 7;
-    create index on wide (word) include (d); create index on wide (twice(d)) where m = 'high'; create index on wide using hash (word);
-    create index on wide using gin (tags); create index on wide using gin (doc); create index on wide using gin (word gin_trgm_ops);
-    create index on wide using spgist (at); create index on wide using brin (d); create index on wide using hnsw (e vector_l2_ops);
+    create index on wide (word) include (d); create index on wide (twice(d)) where m = 'high';
+    create index on wide using hash (word); create index on wide using gin (tags); create index on wide using gin (doc);
+    create index on wide using gin (word gin_trgm_ops); create index on wide using spgist (at);
+    create index on wide using brin (d); create index on wide using hnsw (e vector_l2_ops);
     create table parts (k int references wide, v numeric) partition by range (k);
     create table low partition of parts for values from (1) to (100); create table rest partition of parts default;
     insert into parts select g, g / 3.0 from generate_series(1, 300) g;
@@ -134,9 +137,10 @@ def orders_are_checked():
             ann.query("rollback")
             expect(ann, "select rustdb_cancel_move('orders'), rustdb_move_database(null, 2)", "f|")
             for make, drop, words in [
-                    ("select pg_create_logical_replication_slot('s', 'pgoutput')", "select pg_drop_replication_slot('s')", "slot"),
+                    ("select pg_create_logical_replication_slot('s', 'pgoutput')",
+                     "select pg_drop_replication_slot('s')", "slot"),
                     ("alter table keyed set (history = '1 hour')", "alter table keyed reset (history)", "history"),
-                    ("begin; insert into keyed values (1); prepare transaction 'p'", "rollback prepared 'p'", "prepared")]:
+                    ("begin; table keyed; prepare transaction 'p'", "rollback prepared 'p'", "prepared")]:
                 c.query(make)
                 fails(ann, "select rustdb_move_database('orders', 2)", "55000", words)
                 c.query(drop)
@@ -182,7 +186,7 @@ def writes_in_each_stage_arrive():
 
 
 def meanwhile(admin, name, statements):
-    """Runs the statements just before the switch, and moves the database back. Returns whether the move has begun anew."""
+    """Runs the statements just before the switch, and moves the database back. Returns whether it began anew."""
     with connect(name) as c, connect() as watcher:
         with stopping_at(admin, CAUGHT_UP):
             job = order(admin, name, 2)
@@ -259,7 +263,8 @@ def an_obstacle_that_appears_late_is_heeded():
 
 def a_large_table_without_a_key_is_changed():
     """The target first declines the last changes, because it must scan the table for them."""
-    with database("heap", "create table heap as select g % 5000 as k, 0 as v from generate_series(1, 60000) g") as admin:
+    table = "create table heap as select g % 5000 as k, 0 as v from generate_series(1, 60000) g"
+    with database("heap", table) as admin:
         assert not meanwhile(admin, "heap", ["delete from heap where k = 0", "update heap set v = 1 where k % 3 = 0",
                                              "delete from heap where k % 2 = 0", "update heap set v = v + 1"])
         with connect("heap") as c:
@@ -314,14 +319,33 @@ def a_subscription_goes_on():
                             user=postgres dbname=postgres' publication everything""")
             for group in (2, 3, 1):
                 p.query(f"insert into fed values ({group})")
-                wait_until(lambda end=one(p, "select pg_current_wal_lsn()"): one(
-                    p, f"select confirmed_flush_lsn >= '{end}' from pg_replication_slots where slot_name = 'feeds'") == "t")
+                end = one(p, "select pg_current_wal_lsn()")
+                confirmed = f"select from pg_replication_slots where confirmed_flush_lsn >= '{end}'"
+                wait_until(lambda query=confirmed: rows(p, query), "the subscriber")
                 move(admin, "fed", group)
             p.query("insert into fed values (4)")
             with connect("fed") as c:
                 wait_until(lambda: rows(c, "select k from fed order by 1") == list("01234"), "the rows")
                 expect(c, "select count(*) from pg_replication_origin", "1")
                 c.query("drop subscription feeds")
+
+
+def a_closed_database_with_many_tables_and_another_encoding_moves():
+    with connect() as admin:
+        admin.query("create database odd encoding 'LATIN1' locale 'C' template template0")
+        move(admin, "odd", 1)
+        with connect("odd", client_encoding="UTF8") as c:
+            c.query("""do $$ begin for i in 1..600 loop
+                       execute format('create table t%s (id serial primary key, word text)', i);
+                       execute format('insert into t%s (word) values (''é'')', i); end loop; end $$;
+                       create index on t600 (octet_length(word))""")
+        admin.query("alter database odd allow_connections false")
+        admin.query("alter database odd set default_transaction_read_only = on")
+        move(admin, "odd", 2, 1)
+        admin.query("alter database odd allow_connections true")
+        with connect("odd", client_encoding="UTF8") as c:
+            expect(c, "set enable_seqscan = off; select word from t600 where octet_length(word) = 1", "é")
+            expect(c, "select count(*) from pg_sequences where last_value = 1", "600")
 
 
 def a_group_without_space_refuses():
@@ -335,9 +359,10 @@ if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, temporary_tables_and_analyze_do_not_disturb,
               a_definition_makes_the_move_begin_anew, a_move_is_cancelled_and_a_database_dropped]
 if IS_LONG:
-    CASES.append(a_subscription_goes_on)
+    CASES += [a_subscription_goes_on, a_closed_database_with_many_tables_and_another_encoding_moves]
 if IS_LONG and HAS_PLANTS:
-    CASES += [a_concurrent_refresh_arrives, an_obstacle_that_appears_late_is_heeded, a_large_table_without_a_key_is_changed,
-              a_move_resumes_after_a_kill_in_each_stage, a_group_without_space_refuses]
+    CASES += [a_concurrent_refresh_arrives, an_obstacle_that_appears_late_is_heeded,
+              a_large_table_without_a_key_is_changed, a_move_resumes_after_a_kill_in_each_stage,
+              a_group_without_space_refuses]
 with groups() as SERVER:
     tap.run(*CASES)

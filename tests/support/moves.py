@@ -1,4 +1,4 @@
-"""What the tests of moving databases share: stopping the partition manager in a stage, and a client that knows its rows."""
+"""What the tests of moving databases share: stopping the manager in a stage, and a client that knows its rows."""
 import collections
 import contextlib
 import random
@@ -93,7 +93,8 @@ class Writer:
 
     def transact(self, c, n):
         keyed, loose = dict(self.keyed), collections.Counter(self.loose)
-        changes = [self.change_keyed(keyed) if self.random.random() < 0.5 else self.change_loose(loose) for _ in range(n)]
+        changes = [self.change_keyed(keyed) if self.random.random() < 0.5 else self.change_loose(loose)
+                   for _ in range(n)]
         of_object, data = self.change_object(self.bytes)
         number = int(one(c, "; ".join(["begin", *changes, of_object, "select nextval('numbers')"])))
         assert number > self.last_number, "the sequence has gone back"

@@ -31,7 +31,10 @@ typedef struct MoveObstacles {
     U64Map by_database;
 } MoveObstacles;
 
-/* Collects them in one pass over the slots and the prepared transactions. Call move_obstacles_done also after a failure. */
+/*
+ * Collects them in one pass over the slots and the prepared transactions. Call move_obstacles_done also after a
+ * failure.
+ */
 STATUS move_obstacles_collect(Ctx *cx, Engine *e, MoveObstacles *out_obstacles);
 void move_obstacles_done(MoveObstacles *obstacles);
 
@@ -44,9 +47,9 @@ STATUS move_obstacle_of(Ctx *cx, CatView *v, const MoveObstacles *obstacles, Oid
 /* ---- jobs ---- */
 
 /*
- * Starts a JOB_MOVE_DATABASE within an edit of the roster, and returns it. A running job for the same database is returned
- * if it has the same goal, and otherwise cancelled. Returns NULL if ROSTER_MOVES_MAX moves wait already. Earlier pointers
- * to jobs become invalid.
+ * Starts a JOB_MOVE_DATABASE within an edit of the roster, and returns it. A running job for the same database is
+ * returned if it has the same goal, and otherwise cancelled. Returns NULL if ROSTER_MOVES_MAX moves wait already.
+ * Earlier pointers to jobs become invalid.
  */
 RosterJob *roster_start_database_move(Roster *r, Oid database, GroupId to, int64_t now_us);
 
@@ -59,7 +62,9 @@ RosterJob *roster_database_move(Roster *r, Oid database);
  */
 STATUS database_move_order(Session *s, Oid database, GroupId to, int64_t *out_job);
 
-/* Cancels the database's move likewise. *out_has_cancelled is false if none runs, or if the owner has changed already. */
+/*
+ * Cancels the database's move likewise. *out_has_cancelled is false if none runs, or if the owner has changed already.
+ */
 STATUS database_move_cancel(Session *s, Oid database, bool *out_has_cancelled);
 
 /* ---- calls ---- */

@@ -2,8 +2,8 @@
  * distributed/database_move/database_move_int.h: what a group does for CALL_DATABASE_MOVE. Private.
  *
  * A request is the number of an operation, the database, and the arguments. "a -> b" below names the arguments and the
- * answer. A *batch* is the length of its catalog entries, those entries (catalog/shard/transfer/transfer.h), and then rows
- * to insert and to delete (distributed/move/message.h).
+ * answer. A *batch* is the length of its catalog entries, those entries (catalog/shard/transfer/transfer.h), and then
+ * rows to insert and to delete (distributed/move/message.h).
  */
 #ifndef RDB_DISTRIBUTED_DATABASE_MOVE_DATABASE_MOVE_INT_H
 #define RDB_DISTRIBUTED_DATABASE_MOVE_DATABASE_MOVE_INT_H
@@ -37,22 +37,22 @@ typedef enum DatabaseOp {
 
 /* The numbers behind a batch. */
 typedef enum BatchFact {
-    FACT_ROWS,     /* of tables, in the batch */
-    FACT_MORE,     /* whether more is to come */
-    FACT_TABLE,    /* of DB_COPY: the next table, from 1; 0 while the catalog is copied */
-    FACT_TABLES,   /* of how many */
-    FACT_PERCENT,  /* of that table's pages that are copied */
+    FACT_ROWS,    /* of tables, in the batch */
+    FACT_MORE,    /* whether more is to come */
+    FACT_TABLE,   /* of DB_COPY: the next table, from 1; 0 while the catalog is copied */
+    FACT_TABLES,  /* of how many */
+    FACT_PERCENT, /* of that table's pages that are copied */
     BATCH_FACTS
 } BatchFact;
 
 /* Serves one operation. cx->arena ends with the call. */
 typedef Status DatabaseHandler(Session *s, Oid database, MoveMessage *request, StrBuf *answer);
 
-DatabaseHandler database_op_inspect, database_op_space;                           /* obstacles.c */
-DatabaseHandler database_op_open, database_op_copy, database_op_changes, database_op_leave;   /* source.c */
-DatabaseHandler database_op_create, database_op_apply, database_op_enter;               /* target.c */
-DatabaseHandler database_op_retire, database_op_settle;                           /* tidy.c */
-DatabaseHandler database_op_order, database_op_cancel;                            /* orders.c */
+DatabaseHandler database_op_inspect, database_op_space;                                     /* obstacles.c */
+DatabaseHandler database_op_open, database_op_copy, database_op_changes, database_op_leave; /* source.c */
+DatabaseHandler database_op_create, database_op_apply, database_op_enter;                   /* target.c */
+DatabaseHandler database_op_retire, database_op_settle;                                     /* tidy.c */
+DatabaseHandler database_op_order, database_op_cancel;                                      /* orders.c */
 
 /* ---- what a session keeps between calls (serve.c) ---- */
 

@@ -1,8 +1,8 @@
 /*
  * distributed/database_move/jobs.c: the jobs that move databases, and the partition manager's next task for them.
  *
- * A job names a goal and no step. It is done when its group owns the database and no other has a copy. A hidden copy that
- * exists between two tasks is always dropped first, so every move begins with none.
+ * A job names a goal and no step. It is done when its group owns the database and no other has a copy. A hidden copy
+ * that exists between two tasks is always dropped first, so every move begins with none.
  */
 #include "base/minmax.h"
 #include "distributed/database_move/database_move_int.h"
@@ -107,7 +107,8 @@ static void settle_job(Settling *s, RosterJob *job, const Finding *found)
     } else if (found->obstacle == OBSTACLE_COMMON && databases_are_spread(s->partitioner->engine)) {
         roster_note(job, "waiting for the database to be placed in the home group");
     } else {
-        roster_end_job(job, JOB_FAILED, now_us, "the database cannot move, because %s", move_obstacle_text(found->obstacle));
+        roster_end_job(job, JOB_FAILED, now_us, "the database cannot move, because %s",
+                       move_obstacle_text(found->obstacle));
     }
 }
 
@@ -243,5 +244,6 @@ static Status move_database(Partitioner *p, const PartitionTask *task)
 Status database_jobs_do(Partitioner *p, const PartitionTask *task)
 {
     p->is_cancelled = false;
-    return task->kind == TASK_MOVE_DATABASE ? move_database(p, task) : partitioner_in_session(p, 0, database_copy_drop, task);
+    return task->kind == TASK_MOVE_DATABASE ? move_database(p, task)
+                                            : partitioner_in_session(p, 0, database_copy_drop, task);
 }

@@ -15,12 +15,13 @@
 #include "distributed/databases/owners.h"
 
 enum {
-    PATIENCE_US_MIN = 80 * 1000, /* how long transactions get to end while new ones wait; it doubles with each failure */
-    PAUSE_US_MAX = 640 * 1000,   /* between two attempts to hold the database */
-    MEMBERS_US = 100 * 1000,     /* for the lock on the members, behind which definitions in all groups wait */
-    REST_US_MAX = 300 * 1000,    /* for the last changes, while the database is held */
-    REST_BYTES = 128 * 1024,     /* of a batch of those */
-    CAUGHT_UP_US = 50 * 1000,    /* a round of changes that takes no longer leaves few */
+    PATIENCE_US_MIN =
+        80 * 1000,             /* how long transactions get to end while new ones wait; it doubles with each failure */
+    PAUSE_US_MAX = 640 * 1000, /* between two attempts to hold the database */
+    MEMBERS_US = 100 * 1000,   /* for the lock on the members, behind which definitions in all groups wait */
+    REST_US_MAX = 600 * 1000,  /* for the last changes, while the database is held */
+    REST_BYTES = 256 * 1024,   /* of a batch of those */
+    CAUGHT_UP_US = 50 * 1000,  /* a round of changes that takes no longer leaves few */
     CATCH_UP_ROUNDS = 16,
     MARK_ATTEMPTS = 8, /* after which other tasks get their turn, since no work is lost yet */
     REPORT_US = 250 * 1000,
@@ -55,7 +56,8 @@ Status database_move_reach(Session *s, MoveStage stage)
 
 static Status heed_cancel(Move *m)
 {
-    return m->partitioner->is_cancelled ? err_set(&m->session->error, ST_QUERY_CANCELED, "the move was cancelled") : ST_OK;
+    return m->partitioner->is_cancelled ? err_set(&m->session->error, ST_QUERY_CANCELED, "the move was cancelled")
+                                        : ST_OK;
 }
 
 /* It also begins a new transaction, so that only the snapshot of the source holds back purge during a long move. */
@@ -135,7 +137,8 @@ static Status apply_changes(Move *m, int64_t deadline_us, bool *out_are_all)
 {
     TRY(apply_batch(m));
     for (*out_are_all = false; !*out_are_all && m->batch.len == 0 && os_monotonic_us() < deadline_us;) {
-        move_put(database_call_begin(&m->call, DB_CHANGES, m->database), m->held_since_us != 0 ? REST_BYTES : BATCH_BYTES);
+        move_put(database_call_begin(&m->call, DB_CHANGES, m->database),
+                 m->held_since_us != 0 ? REST_BYTES : BATCH_BYTES);
         TRY(read_batch(m));
         TRY(apply_batch(m));
         *out_are_all = m->facts[FACT_MORE] == 0 && m->batch.len == 0;
@@ -271,7 +274,9 @@ static Status repeat(Move *m, Attempt *attempt, unsigned n_max)
 
 /* ---- the steps ---- */
 
-/* Writes the database's row in all members, unless another partition manager has changed it since the task was chosen. */
+/*
+ * Writes the database's row in all members, unless another partition manager has changed it since the task was chosen.
+ */
 static Status put_owner(Move *m, GroupId copy_before, GroupId owner, GroupId copy_group)
 {
     Session *s = m->session;

@@ -190,7 +190,9 @@ Status database_op_space(Session *s, Oid database, MoveMessage *request, StrBuf 
 
 /* ---- in the group that checks ---- */
 
-/* Each replica stores the copy. The home group knows the disks of all nodes; any other asks only the target's leader. */
+/*
+ * Each replica stores the copy. The home group knows the disks of all nodes; any other asks only the target's leader.
+ */
 static uint64_t least_free_bytes(Engine *e, GroupId group, uint64_t of_leader)
 {
     const EngineCluster *cluster = engine_cluster(e);

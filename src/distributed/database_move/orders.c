@@ -65,8 +65,8 @@ static Status edit_jobs(void *arg, Ctx *cx, Roster *r)
 {
     Order *order = arg;
     RosterJob *job = roster_database_move(r, order->database);
-    order->must_wait =
-        job != NULL && job->group != order->to && job->id == atomic_load(&order->session->engine->partitioner->claimed_job);
+    order->must_wait = job != NULL && job->group != order->to &&
+                       job->id == atomic_load(&order->session->engine->partitioner->claimed_job);
     if (order->must_wait) {
         return ST_OK;
     }

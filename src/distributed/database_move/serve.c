@@ -128,9 +128,10 @@ Status database_mover_transact(Session *s, Oid database, bool enters, DatabaseWo
 /* ---- the group that is called ---- */
 
 static DatabaseHandler *const HANDLERS[DATABASE_OPS] = {
-    [DB_INSPECT] = database_op_inspect, [DB_OPEN] = database_op_open,     [DB_COPY] = database_op_copy,     [DB_CHANGES] = database_op_changes,
-    [DB_LEAVE] = database_op_leave,     [DB_SPACE] = database_op_space,   [DB_CREATE] = database_op_create, [DB_APPLY] = database_op_apply,
-    [DB_ENTER] = database_op_enter,     [DB_CLOSE] = serve_close,   [DB_RETIRE] = database_op_retire, [DB_SETTLE] = database_op_settle,
+    [DB_INSPECT] = database_op_inspect, [DB_OPEN] = database_op_open,     [DB_COPY] = database_op_copy,
+    [DB_CHANGES] = database_op_changes, [DB_LEAVE] = database_op_leave,   [DB_SPACE] = database_op_space,
+    [DB_CREATE] = database_op_create,   [DB_APPLY] = database_op_apply,   [DB_ENTER] = database_op_enter,
+    [DB_CLOSE] = serve_close,           [DB_RETIRE] = database_op_retire, [DB_SETTLE] = database_op_settle,
     [DB_ORDER] = database_op_order,     [DB_CANCEL] = database_op_cancel,
 };
 

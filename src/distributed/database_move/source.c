@@ -1,5 +1,6 @@
 /*
- * distributed/database_move/source.c: the group that a database leaves: its content at a snapshot, and then its changes.
+ * distributed/database_move/source.c: the group that a database leaves: its content at a snapshot, and then its
+ * changes.
  *
  * Key idea: the snapshot, the feed's consumer and the catalog's watch all begin while the database is held. So each
  * transaction is either in the snapshot or is seen by the other two (M1).
@@ -81,7 +82,8 @@ static Status begin_reading(void *arg, Session *s, CatView *v)
     TRY(txn_begin(&s->cx, s->engine->txns, TXN_REPEATABLE_READ, true, s->pid, &txn));
     txn_statement(txn);
     catalog_view_begin(&source->snapshot, txn);
-    return feed_reader_new(&s->cx, feed, v, &(FeedQuery){.consumer = source->consumer, .visible = true}, &source->reader);
+    return feed_reader_new(&s->cx, feed, v, &(FeedQuery){.consumer = source->consumer, .visible = true},
+                           &source->reader);
 }
 
 Status database_op_open(Session *s, Oid database, MoveMessage *request, StrBuf *answer)

@@ -1,9 +1,9 @@
 /*
  * distributed/database_move/target.c: the group that a database comes to: creating and filling its hidden copy.
  *
- * Key idea: each batch commits by itself, without the home group, so a deposed leader of the home group could still send
- * one. The *fence* is a lock in the target that one session holds from the creation of the copy until the move ends. No
- * other session can create, fill or drop the copy meanwhile (M3).
+ * Key idea: each batch commits by itself, without the home group, so a deposed leader of the home group could still
+ * send one. The *fence* is a lock in the target that one session holds from the creation of the copy until the move
+ * ends. No other session can create, fill or drop the copy meanwhile (M3).
  */
 #include "catalog/shard/transfer/transfer.h"
 #include "distributed/database_move/database_move_int.h"
@@ -64,7 +64,8 @@ static Status create_copy(void *arg, Session *s, CatView *v)
     TRY(catalog_database_owner(&s->cx, v, target->database, &row));
     TRY(catalog_database_is_stored(&s->cx, v, target->database, &is_stored));
     if (row.copy_group != session_group(s) || row.owner == session_group(s) || is_stored) {
-        return err_set(&s->error, ST_OBJECT_IN_USE, "group %u is not ready for a copy of the database", session_group(s));
+        return err_set(&s->error, ST_OBJECT_IN_USE, "group %u is not ready for a copy of the database",
+                       session_group(s));
     }
     return catalog_import_begin(&s->cx, v, target->database);
 }

@@ -1,8 +1,8 @@
 /*
  * distributed/database_move/tidy.c: dropping a hidden copy, be it the source's after a move or what a failure has left.
  *
- * This task follows every change of the owner, whichever partition manager does it. So it also starts what the new owner
- * keeps only in memory.
+ * This task follows every change of the owner, whichever partition manager does it. So it also starts what the new
+ * owner keeps only in memory.
  */
 #include "distributed/database_move/database_move_int.h"
 #include "distributed/databases/owners.h"

@@ -79,7 +79,8 @@ bool jobs_need_partitioner(const Roster *r)
 {
     bool need = false;
     for (const RosterJob *job = r->jobs; job < r->jobs + r->job_count; job++) {
-        need |= is_running(job, JOB_REBALANCE) || is_running(job, JOB_MOVE) || is_running(job, JOB_MOVE_DATABASE) || awaits_shards(r, job);
+        need |= is_running(job, JOB_REBALANCE) || is_running(job, JOB_MOVE) || is_running(job, JOB_MOVE_DATABASE) ||
+                awaits_shards(r, job);
     }
     return need;
 }

@@ -1,8 +1,8 @@
 /*
  * distributed/move/locator.h: finds the rows of a table without a key by the hashes of their images. Private.
  *
- * A locator is a hash table in memory, with about 20 bytes for each row. It gives hints: the caller compares each row that
- * it names, and has another way to find those that it lacks. All locators of a set share one limit of memory.
+ * A locator is a hash table in memory, with about 20 bytes for each row. It gives hints: the caller compares each row
+ * that it names, and has another way to find those that it lacks. All locators of a set share one limit of memory.
  */
 #ifndef RDB_DISTRIBUTED_MOVE_LOCATOR_H
 #define RDB_DISTRIBUTED_MOVE_LOCATOR_H

@@ -9,7 +9,7 @@
 
 enum {
     LOOKUP_TIDS = 64,
-    CANDIDATES_MAX = 1024, /* in an index that is not unique; beyond it the scan is cheaper */
+    CANDIDATES_MAX = 1024,  /* in an index that is not unique; beyond it the scan is cheaper */
     SMALL_TABLE_PAGES = 16, /* which need no locator */
 };
 

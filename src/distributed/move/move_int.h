@@ -203,8 +203,9 @@ STATUS strays_end(Session *s, LockMark locks, Status st);
 typedef struct BatchTarget {
     Session *session;
     Txn *txn;
-    RowLocators *locators; /* NULL unless the session is in a database's hidden copy, all of whose rows may be deleted */
-    bool is_urgent;        /* with `locators`: others wait, so no large table may be read whole */
+    RowLocators
+        *locators;  /* NULL unless the session is in a database's hidden copy, all of whose rows may be deleted */
+    bool is_urgent; /* with `locators`: others wait, so no large table may be read whole */
 } BatchTarget;
 
 /*

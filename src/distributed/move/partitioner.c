@@ -78,7 +78,9 @@ Status partitioner_in_session(Partitioner *p, Oid database, PartitionWork *work,
     if (st == ST_OK) {
         ASSERT(s != NULL);
         session_enter(s);
-        session_running(s, task->map != NULL ? STR_LIT("moving shards") : task->dbid != 0 ? STR_LIT("moving a database") : STR_LIT("changing the groups"));
+        session_running(s, task->map != NULL ? STR_LIT("moving shards")
+                           : task->dbid != 0 ? STR_LIT("moving a database")
+                                             : STR_LIT("changing the groups"));
         st = session_leave(s, SESSION_GUARDED(s, work(p, s, task)));
         err_copy(&p->error, session_error(s));
     }

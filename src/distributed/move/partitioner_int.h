@@ -15,7 +15,7 @@ typedef struct PartitionCounts {
     int64_t held_us, longest_hold_us; /* for which transactions had to wait at the tables */
     uint64_t databases;               /* that have moved */
     int64_t database_held_us, longest_database_hold_us;
-    int64_t stalled_since_us;         /* monotonic; 0 = it makes progress, or has nothing to do */
+    int64_t stalled_since_us; /* monotonic; 0 = it makes progress, or has nothing to do */
 } PartitionCounts;
 
 /* How far the present round of conversions has come. */

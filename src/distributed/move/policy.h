@@ -28,7 +28,7 @@ typedef struct ShardLayout {
     const LayoutDatabase *databases; /* by OID */
     uint32_t n_databases;
     bool is_spreading; /* databases_are_spread */
-    bool is_partial; /* it lacks a database that is being dropped or renamed */
+    bool is_partial;   /* it lacks a database that is being dropped or renamed */
 } ShardLayout;
 
 /* Reads the newest committed rows into cx->arena, in transactions of its own (layout.c). */
@@ -36,13 +36,13 @@ STATUS layout_load(Ctx *cx, Engine *e, ShardLayout *out_layout);
 
 typedef enum TaskKind {
     TASK_NONE,
-    TASK_WAIT,   /* for what `reason` says */
-    TASK_PUT,    /* store `group`: it is new, or changes its state */
-    TASK_SEED,   /* `group` is forming */
-    TASK_RETIRE, /* `group` is drained */
-    TASK_MOVE,   /* `shards` of `map` go from `from` to `to` */
-    TASK_TIDY,   /* `map` has strays */
-    TASK_CONVERT, /* `database` becomes placed if it is common, and otherwise common */
+    TASK_WAIT,          /* for what `reason` says */
+    TASK_PUT,           /* store `group`: it is new, or changes its state */
+    TASK_SEED,          /* `group` is forming */
+    TASK_RETIRE,        /* `group` is drained */
+    TASK_MOVE,          /* `shards` of `map` go from `from` to `to` */
+    TASK_TIDY,          /* `map` has strays */
+    TASK_CONVERT,       /* `database` becomes placed if it is common, and otherwise common */
     TASK_MOVE_DATABASE, /* the database `dbid` goes from `from` to `to`, for `job` */
     TASK_DROP_COPY,     /* `from` may have a hidden copy of `dbid`; `job` is the move that has left it, or 0 */
 } TaskKind;

@@ -179,7 +179,8 @@ static Status put_storage(Ctx *cx, CatView *v, CatExport *x, Oid relation, StrBu
     TRY(storage_find(cx, v, v->database, relation, &found));
     seed_put(out, TRANSFER_STORAGE);
     seed_put_row(x->catalog, CAT_rdb_storage, found.row.values, out);
-    return found.storage.root.v == PAGE_NONE.v ? note_table_or_sequence(cx, v, x, relation, found.storage.object) : ST_OK;
+    return found.storage.root.v == PAGE_NONE.v ? note_table_or_sequence(cx, v, x, relation, found.storage.object)
+                                               : ST_OK;
 }
 
 static Status put_snapshot(Ctx *cx, CatView *v, CatExport *x, size_t bytes, StrBuf *out, bool *out_more)
@@ -237,7 +238,8 @@ static Status put_sequence_if_changed(Ctx *cx, CatView *v, Sequence *sequence, S
     int64_t last = 0;
     bool called = false;
     TRY(sequence_read(cx, v, sequence->state, &last, &called));
-    if (sequence->is_sent && ((last == sequence->last && called == sequence->called) || PLANTED("move_misses_sequence"))) {
+    if (sequence->is_sent &&
+        ((last == sequence->last && called == sequence->called) || PLANTED("move_misses_sequence"))) {
         return ST_OK;
     }
     *sequence = (Sequence){sequence->oid, sequence->state, .is_sent = true, .called = called, .last = last};

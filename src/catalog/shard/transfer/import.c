@@ -1,7 +1,8 @@
 /*
  * catalog/shard/transfer/import.c: the target's side of a transfer (see transfer.h).
  *
- * Nobody looks anything up in a hidden copy before it is complete, so the cache has no entry that the rows would outdate.
+ * Nobody looks anything up in a hidden copy before it is complete, so the cache has no entry that the rows would
+ * outdate.
  */
 #include "catalog/database_copy.h"
 #include "catalog/rights/shared_depend.h"
@@ -35,7 +36,8 @@ static Status is_orphan(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *
     if (table == CAT_pg_statistic || table == CAT_pg_statistic_ext_data) {
         STATIC_ASSERT(pg_statistic_starelid == 0 && pg_statistic_ext_data_stxoid == 0, "the owner comes first");
         STATIC_ASSERT(CAT_pg_statistic_ext < CAT_pg_statistic_ext_data, "the owner is sent first");
-        TRY(cat_find_one(cx, v, table == CAT_pg_statistic ? pg_class_oid_index : pg_statistic_ext_oid_index, row, 1, &owner));
+        TRY(cat_find_one(cx, v, table == CAT_pg_statistic ? pg_class_oid_index : pg_statistic_ext_oid_index, row, 1,
+                         &owner));
         *out_is = owner.values == NULL;
     }
     return ST_OK;
@@ -135,7 +137,7 @@ static Status take_sequence(Ctx *cx, CatView *v, Str *io)
 
 Status catalog_import(Ctx *cx, CatView *v, Str entries)
 {
-    static Status (*const takers[TRANSFER_ENTRIES])(Ctx *cx, CatView *v, Str *io) = {
+    static Status (*const takers[TRANSFER_ENTRIES])(Ctx * cx, CatView * v, Str * io) = {
         [TRANSFER_ROWS] = take_rows, [TRANSFER_STORAGE] = take_storage,   [TRANSFER_COMPLETE] = take_completion,
         [TRANSFER_KEY] = take_key,   [TRANSFER_SEQUENCE] = take_sequence,
     };

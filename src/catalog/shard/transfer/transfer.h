@@ -1,10 +1,10 @@
 /*
  * catalog/shard/transfer/transfer.h: the catalog of one database, from its owner into a hidden copy in another group.
  *
- * Key idea: the source appends *entries* to a buffer, a bounded number at a time, and the target applies them. The first
- * entries are the catalog's rows as of a snapshot, and empty storage for each relation. Later ones bring what changes
- * without DDL: large objects, statistics and the positions of sequences. distributed/database_move/README.md has the
- * format. Bytes that are malformed fail with 08P01.
+ * Key idea: the source appends *entries* to a buffer, a bounded number at a time, and the target applies them. The
+ * first entries are the catalog's rows as of a snapshot, and empty storage for each relation. Later ones bring what
+ * changes without DDL: large objects, statistics and the positions of sequences. distributed/database_move/README.md
+ * has the format. Bytes that are malformed fail with 08P01.
  */
 #ifndef RDB_CATALOG_SHARD_TRANSFER_TRANSFER_H
 #define RDB_CATALOG_SHARD_TRANSFER_TRANSFER_H
@@ -27,8 +27,8 @@ void catalog_export_free(CatExport *export);
 STATUS catalog_export_check(Ctx *cx, CatExport *export);
 
 /*
- * Appends the next entries of the catalog as the snapshot of `v` sees it, until `out` has about `bytes`. Fails with 55006
- * while a permanent object depends on a temporary one.
+ * Appends the next entries of the catalog as the snapshot of `v` sees it, until `out` has about `bytes`. Fails with
+ * 55006 while a permanent object depends on a temporary one.
  */
 STATUS catalog_export_snapshot(Ctx *cx, CatView *v, CatExport *export, size_t bytes, StrBuf *out, bool *out_more);
 

@@ -8,7 +8,9 @@
 #include "catalog/shard/transfer/transfer.h"
 #include "catalog/shard/transfer/watch.h"
 
-/* An entry begins with its kind. The numbers are sent. Tables are named by their stamps, and rows are as in a seeding. */
+/*
+ * An entry begins with its kind. The numbers are sent. Tables are named by their stamps, and rows are as in a seeding.
+ */
 typedef enum TransferEntry {
     TRANSFER_ROWS = 1,     /* table, part with rows to insert */
     TRANSFER_STORAGE = 2,  /* a row of rdb_storage, whose relation gets empty storage */

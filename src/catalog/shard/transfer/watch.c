@@ -12,7 +12,10 @@ enum { KEYS_MAX = 4 << 20 }; /* which is 8 GiB of large objects that the copy ha
 
 typedef VEC(WatchedKey) Keys;
 
-/* Catalog.watches_mutex guards the fields from `next` to `noted`. The others belong to the caller of catalog_watch_take. */
+/*
+ * Catalog.watches_mutex guards the fields from `next` to `noted`. The others belong to the caller of
+ * catalog_watch_take.
+ */
 struct CatWatch {
     Catalog *catalog;
     Oid database;
@@ -91,18 +94,20 @@ static void tell_watches(Catalog *c, Oid database, const WatchedKey *key)
 
 /* ---- what a write means ---- */
 
-static bool is_page_count(CatTableNo table, unsigned column)
+static bool defines_nothing(CatTableNo table, unsigned column)
 {
     return table == CAT_pg_class &&
-           (column == pg_class_relpages || column == pg_class_reltuples || column == pg_class_relallvisible);
+           (column == pg_class_relpages || column == pg_class_reltuples || column == pg_class_relallvisible ||
+            (column == pg_class_relacl && PLANTED("move_misses_role")));
 }
 
 static bool differ_beyond_counts(const Catalog *c, CatTableNo table, const HeapValue *old, const HeapValue *now)
 {
     for (unsigned i = 0; i < c->columns[table].n; i++) {
-        const bool is_same = old[i].state == now[i].state &&
-                             (old[i].state == HEAP_NULL || heap_value_eq(c->shapes[table].columns[i].width, &old[i], &now[i]));
-        if (!is_same && !is_page_count(table, i) && !(table == CAT_pg_class && i == pg_class_relacl && PLANTED("move_misses_role"))) {
+        const unsigned width = c->shapes[table].columns[i].width;
+        const bool is_same =
+            old[i].state == now[i].state && (old[i].state == HEAP_NULL || heap_value_eq(width, &old[i], &now[i]));
+        if (!is_same && !defines_nothing(table, i)) {
             return true;
         }
     }
@@ -150,7 +155,8 @@ static Status note_key(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *r
     return ST_OK;
 }
 
-static Status note_write(Ctx *cx, CatView *v, Oid database, CatTableNo table, const HeapValue *old, const HeapValue *now)
+static Status note_write(Ctx *cx, CatView *v, Oid database, CatTableNo table, const HeapValue *old,
+                         const HeapValue *now)
 {
     const HeapValue *rows[] = {old, now};
     if (transfer_is_keyed(table)) {

@@ -1,9 +1,11 @@
 /*
- * catalog/shard/transfer/watch.h: observes the writes to the catalog of a database that is being copied to another group.
+ * catalog/shard/transfer/watch.h: observes the writes to the catalog of a database that is being copied to another
+ * group.
  *
- * Key idea: table.c reports each write of a catalog row before it happens. A write that defines a permanent object makes
- * the copy useless. Large objects, statistics and the states of subscribed tables change without DDL, so the watch lists
- * their keys, and the copy gets those rows again. Temporary objects and the state of projections are not copied.
+ * Key idea: table.c reports each write of a catalog row before it happens. A write that defines a permanent object
+ * makes the copy useless. Large objects, statistics and the states of subscribed tables change without DDL, so the
+ * watch lists their keys, and the copy gets those rows again. Temporary objects and the state of projections are not
+ * copied.
  *
  * A watch lives in memory. It must begin while no transaction that writes the catalog is open.
  */
