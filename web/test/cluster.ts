@@ -67,6 +67,19 @@ consoleTest('work that crosses groups gets advice', 'Cluster', '', async (page) 
   await page.getByLabel('Locality', { exact: true }).getByText('Filter by the distribution key').waitFor();
 });
 
+consoleTest('each database is shown with its group', 'Cluster', '', async (page) => {
+  const card = page.getByLabel('Databases', { exact: true });
+  const row = card.getByRole('row', { name: '<i>shop' });
+  await sql('alter system set cluster_spread_databases = on');
+  await sql('select pg_reload_conf()');
+  await eventually(() => sql('show cluster_spread_databases'), [['on']]);
+  await sql('create database "<i>shop"');
+  await sql(`select rustdb_move_database('<i>shop', 3)`);
+  await sql('select rustdb_cluster_wait()');
+  await eventually(() => row.locator('td:nth-child(2)').allTextContents(), ['3']);
+  await card.getByRole('row', { name: 'postgres' }).getByText('Cannot move').waitFor();
+});
+
 editorTest('a tab loses its session with the leader, and its next one is relayed', '', async (page) => {
   await run(page, 'select 1 into temp t');
   await sql('select rustdb_switchover(min(id)) from rustdb_nodes where id <> rustdb_node_id()');

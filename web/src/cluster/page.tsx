@@ -113,7 +113,7 @@ const JOBS = `
   from rustdb_cluster_jobs order by id desc`;
 
 function Progress({ job: { shardsDone, shardsTotal, rowsCopied } }: { job: Job }) {
-  if (shardsDone === null || !shardsTotal) return <>–</>;
+  if (shardsDone === null || !shardsTotal) return <>{rowsCopied ? `${count(rowsCopied)} rows` : '–'}</>;
   return (
     <>
       <Meter share={shardsDone / shardsTotal} />{' '}
@@ -173,7 +173,7 @@ export function ClusterPage() {
   return (
     <Page
       title="Cluster"
-      note="The nodes that hold this database, its shards, and the jobs that change them."
+      note="The nodes, the databases and shards that they hold, and the jobs that change them."
       actions={
         Boolean(data.rows?.length) && (
           <Button icon="plus" kind="primary" onClick={() => setOpened('add')}>

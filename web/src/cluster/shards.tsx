@@ -1,10 +1,11 @@
-// The groups of a cluster, and the shards of this database's distributed tables. Shown once there are any.
+// The groups of a cluster, their databases, and the shards of this database. Shown once there are several groups or shards.
 import { useState } from 'preact/hooks';
 import { useRows } from '../api/hooks';
 import { Button } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
 import { Await, Badge, Card } from '../ui/layout';
 import { Table } from '../ui/table';
+import { Databases } from './databases';
 
 interface Group {
   id: number;
@@ -114,12 +115,15 @@ function Groups({ groups }: { groups: Group[] }) {
       />
       {asks && (
         <FormDialog
-          title="Spread the shards evenly?"
+          title="Spread the work evenly?"
           verb="Rebalance"
           action={(task) => task.execute('select rustdb_rebalance()')}
           onClose={() => setAsks(false)}
         >
-          <p>This concerns all databases, and also the shards that were moved by hand.</p>
+          <p>
+            This moves the shards of all databases, and with <code>cluster_spread_databases</code> whole databases. What
+            was moved by hand may move again.
+          </p>
         </FormDialog>
       )}
     </Card>
@@ -152,6 +156,7 @@ export function Shards() {
   return (
     <>
       <Await data={groups}>{(rows) => <Groups groups={rows} />}</Await>
+      <Databases />
       <Locality />
       <Await data={tables}>{(rows) => <Tables tables={rows} />}</Await>
     </>
