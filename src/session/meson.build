@@ -89,6 +89,7 @@ session_sources = files(
   'replica/replica.c',
   'replica/upgrade.c',
   'resources/governor.c',
+  'resources/node_share.c',
   'resources/reclaim.c',
   'resources/role_limits.c',
   'resources/shortage.c',

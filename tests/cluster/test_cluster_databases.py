@@ -212,6 +212,17 @@ def spread(is_on):
     cluster.settle()
 
 
+def a_busy_replica_gets_more_of_its_nodes_memory():
+    ceiling = "SELECT ceiling FROM rustdb_resources WHERE name = 'memory_limit'"
+    with session("b") as c:
+        spread("off")
+        wait_until(lambda: one(c, "SHOW cluster_spread_databases") == "off")
+        equal_share = min(int(one(c, f"SELECT pg_sleep(0.5); {ceiling}")) for _ in range(6))
+        spread("on")
+        work = f"SELECT count(*) FROM generate_series(1, 300000); {ceiling}"
+        wait_until(lambda: int(one(c, work)) > 1.2 * equal_share, "the larger share")
+
+
 def the_setting_turns_the_databases_of_home_into_common_ones_and_back():
     with session("c") as c:
         c.query("CREATE TABLE kept (k int); INSERT INTO kept VALUES (1); PREPARE count AS SELECT count(*) FROM kept")
@@ -235,4 +246,5 @@ with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
             code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
             the_same_role_from_two_groups_does_not_deadlock, databases_are_copied_renamed_and_dropped_from_any_group,
             all_definitions_of_shared_objects_work_outside_home, sessions_follow_the_leader_of_their_group,
-            the_setting_turns_the_databases_of_home_into_common_ones_and_back)
+            the_setting_turns_the_databases_of_home_into_common_ones_and_back,
+            a_busy_replica_gets_more_of_its_nodes_memory)

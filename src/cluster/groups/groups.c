@@ -191,6 +191,7 @@ void replica_entry_fill_table(ReplicaEntry *entry, EngineCluster *io_table)
     io_table->groups = &GROUP_OPS;
     io_table->groups_arg = g;
     io_table->engine_count = &g->engine_count;
+    io_table->busy_engine_count = &g->busy_engine_count;
     io_table->bans = &g->bans;
     if (entry->group != GROUP_HOME) {
         const uint32_t node = atomic_load(&g->node_id);

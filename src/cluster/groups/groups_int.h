@@ -87,7 +87,7 @@ struct Groups {
     ReplicaEntry home_entry;
     OsThread *status_sender, *supervisor;
 
-    _Atomic uint32_t node_id, engine_count;
+    _Atomic uint32_t node_id, engine_count, busy_engine_count;
     _Atomic int active_format;
     _Atomic uint64_t home_history; /* 0 until this node has home's data */
     _Atomic uint32_t served_count; /* threads that serve channels */

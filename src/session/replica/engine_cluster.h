@@ -36,6 +36,7 @@ typedef struct EngineCluster {
     const struct ClusterGroupOps *groups;
     void *groups_arg;
     const _Atomic uint32_t *engine_count; /* so many share the memory that automatic sizes give */
+    _Atomic uint32_t *busy_engine_count;  /* those of them that get more (session/resources/node_share.h) */
     struct Bans *bans;                    /* of clients that have failed to log in to any of them */
     /* Of an engine in another group than home, also while its directory is initialised; otherwise 0 and NULL. */
     uint32_t further_group;

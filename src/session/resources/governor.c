@@ -17,7 +17,7 @@
 #include "base/try.h"
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
-#include "session/replica/engine_cluster.h"
+#include "session/resources/node_share.h"
 #include "session/resources/reclaim.h"
 #include "session/resources/sizing.h"
 #include "session/plan_cache/shared_plans.h"
@@ -66,6 +66,7 @@ struct Governor {
 
     OsThread *thread; /* changes only while the engine opens, reloads or closes */
     Reclaim reclaim;
+    NodeShare node_share;
     _Atomic int64_t short_until_us;
     _Atomic uint32_t interrupt; /* ends the thread, and a resize under way */
 };
@@ -75,12 +76,10 @@ static int64_t setting_of(const Governor *g, SettingId id)
     return setting_scaled(id, server_setting(g->engine->settings, id).i);
 }
 
-/* The engines of one node, one for each group of which it has a replica, get equal shares of the machine's memory. */
 static MachineState own_share(const Governor *g)
 {
-    const EngineCluster *cluster = g->engine->cluster;
     MachineState share = g->state;
-    share.limit_bytes /= cluster != NULL && cluster->engine_count != NULL ? atomic_load(cluster->engine_count) : 1;
+    share.limit_bytes = node_share_of(&g->node_share, g->engine, share.limit_bytes);
     return share;
 }
 
@@ -380,6 +379,7 @@ static int64_t run_round(Governor *g)
     if (wanted_bytes > 0 || (budget_spare(&e->budget) == 0 && !governor_is_short(g))) {
         ask_idle_sessions(g);
     }
+    node_share_update(&g->node_share, e);
     const size_t reach_before = reach(g, false);
     const int64_t pause_us = look(g, wanted_bytes);
     const bool has_gained = reach(g, false) > reach_before;
@@ -517,6 +517,7 @@ void governor_free(Governor *g)
         wake(g);
         os_thread_join(g->thread);
     }
+    node_share_done(&g->node_share, g->engine);
     crew_free(g->crew);
     mutex_done(&g->mutex);
     mem_free(&g->engine->budget, g, sizeof *g);
