@@ -101,6 +101,7 @@ TRIALS = {
            INSERT INTO {0}.staged TABLE staging; DROP TABLE staging""", None),
     "MOVING_STATISTICS": None,  # it stores nothing: see try_drain
     "DIRECT_ROUTE": Trial("SELECT", "SELECT true", "SET cluster_route = direct", "55000", old_refusal="22023"),
+    "PLACED_DATABASES": None,  # databases_spread_after_the_upgrade
     "REUSED_RELAYS": None,  # SQL does not show it, and it stores nothing
     "NOTIFICATION_PARTS": None,  # SQL does not show it, and it stores nothing
     "SAVED_MOVES": Trial(
@@ -639,6 +640,34 @@ def definitions_wait_for_the_format_of_all_groups():
         first.rows("DROP ROLE dev")
 
 
+def databases_spread_after_the_upgrade():
+    """The setting waits for the format. Then the databases of the old program move, with their frozen rows."""
+    names = "before", "meanwhile"
+    digest = "SELECT md5(string_agg(t::text, '' ORDER BY id)), (SELECT last_value FROM t_id_seq) FROM t WHERE id > 0"
+
+    def create(name):
+        cluster.leader().rows(f"CREATE DATABASE {name}")
+        for sql in ("CREATE TABLE t (id serial PRIMARY KEY, v text)", "INSERT INTO t (v) SELECT generate_series(1, 9999)",
+                    "VACUUM FREEZE t"):
+            cluster.leader().rows(sql, database=name)
+        return cluster.leader().rows(digest, database=name)
+    with Cluster(OLD, *OPTIONS, size=1) as cluster:
+        old, = cluster.nodes
+        rows = [create("before")]
+        cluster.program = NEW
+        new = cluster.add_node("--set", "cluster_spread_databases=on")
+        make_leader(cluster, new)
+        rows.append(create("meanwhile"))
+        assert new.rows("SELECT DISTINCT group_id FROM rustdb_replicas") == [("1",)]
+        assert old.stop() == 0
+        old.program = NEW
+        old.options += ("--set", "cluster_spread_databases=on")
+        old.start()
+        groups = f"SELECT count(DISTINCT node) FROM rustdb_databases WHERE name IN {names}"
+        wait_until(lambda: new.rows(groups) == [("2",)], "a database on each node")
+        assert [old.rows(digest, database=name) for name in names] == rows
+
+
 def settings_are_shared_after_the_upgrade():
     """Until then ALTER SYSTEM changes one node. The upgrade leaves each node its values and its host rules."""
     def alter(node, value, **more):
@@ -726,6 +755,8 @@ NEW_VIEWS = sorted(new_views - old_views)
 print(f"# format {OLD_FORMAT} to {NEW_FORMAT}, with {len(NEW_FUNCTIONS)} new functions and {len(NEW_VIEWS)} new views")
 CASES = [an_encrypted_cluster_is_upgraded, a_cluster_with_distributed_tables_is_upgraded_and_grows,
          definitions_wait_for_the_format_of_all_groups]
+if OLD_FORMAT < 7:
+    CASES.append(databases_spread_after_the_upgrade)
 if OLD_FORMAT < 6:
     CASES.append(settings_are_shared_after_the_upgrade)
 if OLD_FORMAT == 3:  # later releases know authors
