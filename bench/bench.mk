@@ -164,3 +164,8 @@ bench-release: all deps-test ## transactions, scans, a rollback and vector searc
 	@tools/install-deps.sh bench
 	$(call build_release,$(LAST_RELEASE),$(BUILD)-previous/measured,-Doptimization=2)
 	bench/before.py $(BUILD)/rustdb $(BUILD)-previous/measured/rustdb --check $(BENCH)
+
+.PHONY: bench-placement
+bench-placement: all plugin deps-test ## CPU time of 3 and 5 nodes with spread databases, beside the last release, 5 minutes: bench/reports/PLACEMENT.md
+	$(call build_release,$(LAST_RELEASE),$(BUILD)/release,-Doptimization=2)
+	bench/placement.py $(BUILD) $(BENCH)
