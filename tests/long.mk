@@ -117,6 +117,12 @@ test-via-follower: all plugin deps-test ## the SQL, isolation and client suites 
 	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
 
+.PHONY: test-placed
+test-placed: all plugin deps-test ## the SQL, isolation and client suites in databases outside the home group of three nodes
+	RDB_VIA_FOLLOWER=placed tests/sql/run.py $(BUILD)/rustdb
+	RDB_VIA_FOLLOWER=placed tests/isolation/run.py $(BUILD)/rustdb --one-server
+	RDB_VIA_FOLLOWER=placed tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
+
 cluster-sim: configure-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1), a fifth as many with shards, and a twentieth with a moving database
 	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
 	@$(call with_plugin,$(BUILD)-test)

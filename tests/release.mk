@@ -51,7 +51,7 @@ RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings plugin bench-release optimize
     $(GEOS_STEPS) wheel-neighbours library-leaks \
     $(HOSTILE_STEPS) $(TSAN_STEPS) fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
-    test-via-follower cluster-sim cluster-soak cluster-plants $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \
+    test-via-follower test-placed cluster-sim cluster-soak cluster-plants $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \
     shard-plants metrics-week corpus coverage litmus $(if $(filter x86_64,$(MACHINE)),$(ARM64_STEPS))
 
 .PHONY: optimized-tests

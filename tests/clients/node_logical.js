@@ -3,7 +3,7 @@ const assert = require("node:assert/strict");
 const { Client } = require("pg");
 const { LogicalReplicationService, PgoutputPlugin, TestDecodingPlugin } = require("pg-logical-replication");
 
-const config = { user: "postgres", database: "postgres" };
+const config = { user: "postgres" };
 
 async function until(client, condition) {
   for (const deadline = Date.now() + 60000; !(await client.query(`select ${condition} as met`)).rows[0].met; ) {

@@ -10,7 +10,8 @@ const { pgTable, serial, text, timestamp } = require("drizzle-orm/pg-core");
 const { Kysely, PostgresDialect } = require("kysely");
 
 const address = `${process.env.PGHOST}:${process.env.PGPORT}`;
-const url = "postgresql://postgres:unasked@localhost/postgres";
+const database = process.env.PGDATABASE ?? "postgres";
+const url = `postgresql://postgres:unasked@localhost/${database}`;
 const nasty = "a'\"<b>\n\\ é";
 
 async function overHttp() {
@@ -51,7 +52,7 @@ async function withPasswordAndToken() {
   await sql`drop role if exists edge`;
   await sql`create role edge login password 'p@ss word'`;
   const [{ token }] = await sql`select rustdb_create_token('edge', '1 minute') as token`;
-  const as = (secret) => `postgresql://edge:${encodeURIComponent(secret)}@localhost/postgres`;
+  const as = (secret) => `postgresql://edge:${encodeURIComponent(secret)}@localhost/${database}`;
   assert.deepEqual(await neon(as("p@ss word"))`select current_user`, [{ current_user: "edge" }]);
   assert.deepEqual(await neon(as(""), { authToken: token })`select current_user`, [{ current_user: "edge" }]);
   const pool = new Pool({ connectionString: as(token) });

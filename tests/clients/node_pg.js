@@ -48,7 +48,7 @@ const tests = {
   let failed = 0;
   console.log(`1..${names.length}`);
   for (const [i, name] of names.entries()) {
-    const c = new Client({ host: process.env.PGHOST, port: process.env.PGPORT, user: 'postgres', database: 'postgres', ssl });
+    const c = new Client({ host: process.env.PGHOST, port: process.env.PGPORT, user: 'postgres', ssl });
     try {
       await c.connect();
       await tests[name](c);

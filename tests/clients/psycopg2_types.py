@@ -22,7 +22,8 @@ VALUES = [
 
 
 def connect():
-    return psycopg2.connect(host=os.environ["PGHOST"], port=os.environ["PGPORT"], user="postgres", dbname="postgres")
+    return psycopg2.connect(host=os.environ["PGHOST"], port=os.environ["PGPORT"], user="postgres",
+                            dbname=os.environ.get("PGDATABASE", "postgres"))
 
 
 def types_come_back_as_they_went(db):

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 
+from placement import create_databases
 from via_follower import suite_server
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -53,6 +54,9 @@ def main():
     failed = 0
     with suite_server(options.program, "--tls", "--set", "work_mem=4MB") as s:
         env.update(PGHOST=s.host, PGPORT=str(s.port), PGSSLMODE="verify-full", PGSSLROOTCERT=os.path.join(s.data, "server.crt"))
+        env["PGDATABASE"] = "placed" if os.environ.get("RDB_VIA_FOLLOWER") == "placed" else "postgres"
+        if env["PGDATABASE"] != "postgres":
+            create_databases(s, env["PGDATABASE"])
         env["NODE_EXTRA_CA_CERTS"] = env["PGSSLROOTCERT"]
         for number, (name, command) in enumerate(programs.items(), 1):
             done = subprocess.run(command, capture_output=True, text=True, env=env, check=False)
