@@ -102,6 +102,7 @@ cluster-failover: plugin deps-test ## real nodes through restarts, base copies, 
 	/usr/bin/python3 tests/cluster/test_cluster_failover.py $(BUILD)/rustdb all
 	/usr/bin/python3 tests/cluster/test_cluster_health.py $(BUILD)/rustdb all
 	/usr/bin/python3 tests/cluster/test_cluster_wide.py $(BUILD)/rustdb all
+	/usr/bin/python3 tests/cluster/test_cluster_balancer.py $(BUILD)/rustdb all
 	/usr/bin/python3 tests/cluster/test_cluster_database_routes.py $(BUILD)/rustdb all
 	/usr/bin/python3 tests/cluster/test_cluster_health.py $(BUILD)/rustdb shards
 	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding

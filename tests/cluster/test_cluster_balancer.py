@@ -2,7 +2,7 @@
 
     tests/cluster/test_cluster_balancer.py PROGRAM [all]
 
-Without `all` the groups are those of debug_groups. With it, real nodes join and leave too.
+The groups are those of debug_groups. `all` adds the slower cases, in one of which real nodes join and leave.
 """
 import collections
 import contextlib
@@ -113,6 +113,18 @@ def work_counts_as_load_and_waiting_does_not():
         assert [name for name, group in groups_of(admin).items() if group == "1"] == ["d0"]
 
 
+def a_database_that_keeps_running_ddl_is_left_where_it_is():
+    with spread_server(PROGRAM, groups=2) as server, connect(server) as admin:
+        create_databases(server, "d0", "d1")
+        gather_in_home(admin)
+        for name in "d0", "d1":
+            with connect(server, name) as c:
+                c.query("CREATE TABLE t AS SELECT generate_series(1, 30000)")
+        with repeating(server, dict.fromkeys(("d0", "d1"), "GRANT SELECT ON t TO PUBLIC; REVOKE ALL ON t FROM PUBLIC")):
+            assert rebalance(admin) > 0
+        assert counts(admin) == [2] and rows(admin, "SELECT FROM rustdb_cluster_jobs WHERE detail ~ '^given up: a def'")
+
+
 def databases_follow_the_nodes():
     names = [f"d{i}" for i in range(12)]
     with spread_cluster(PROGRAM) as cluster, connect(cluster.nodes[0]) as admin:
@@ -140,4 +152,5 @@ def databases_follow_the_nodes():
 
 
 tap.run(a_single_server_lists_its_databases, existing_databases_spread_and_then_stay,
-        work_counts_as_load_and_waiting_does_not, *[databases_follow_the_nodes] * (sys.argv[2:] == ["all"]))
+        work_counts_as_load_and_waiting_does_not,
+        *[a_database_that_keeps_running_ddl_is_left_where_it_is, databases_follow_the_nodes] * (sys.argv[2:] == ["all"]))

@@ -16,6 +16,7 @@ enum {
     OBSERVED_US_MIN = 2 * 1000 * 1000, /* before a new leader of the home group trusts its loads */
     RESURVEY_US = 5 * 1000 * 1000,     /* while a database cannot leave a group that must go */
     REORDER_US = 60 * 1000 * 1000,     /* after the move of such a database has failed or was cancelled */
+    SETBACKS_MAX = 5,
     QUEUED_MOVES_MAX = 4,              /* Moves take turns, so one that is delayed does not hold up the others. */
 };
 
@@ -31,12 +32,14 @@ void balancer_init(Balancer *out_balancer, Budget *budget)
     *out_balancer = (Balancer){.surveyed = {.budget = budget}};
     loads_init(&out_balancer->loads, budget);
     u64map_init(&out_balancer->ordered_us, budget);
+    u64map_init(&out_balancer->setbacks, budget);
 }
 
 void balancer_done(Balancer *b)
 {
     loads_done(&b->loads);
     u64map_done(&b->ordered_us);
+    u64map_done(&b->setbacks);
     VEC_DONE(&b->surveyed);
 }
 
@@ -168,6 +171,16 @@ static Status order_move(Ctx *cx, Engine *e, Balancer *b, PlannedMove move, Rost
     return engine_await_log(cx, e, gate);
 }
 
+bool balancer_gives_up(Balancer *b, Oid database, GroupId owner)
+{
+    uint64_t ordered_us = 0, n = 0;
+    if (b->job == 0 || !u64map_get(&b->ordered_us, database, &ordered_us) || !group_list_has(&b->active, owner)) {
+        return false;
+    }
+    (void)u64map_get(&b->setbacks, database, &n);
+    return ++n >= SETBACKS_MAX || !u64map_put(&b->setbacks, database, n);
+}
+
 static uint32_t count_moves(const Roster *r)
 {
     uint32_t n = 0;
@@ -235,6 +248,7 @@ static void begin_round(Balancer *b, int64_t job, const GroupList *active)
     b->active = *active;
     b->surveyed.n = 0;
     u64map_clear(&b->ordered_us);
+    u64map_clear(&b->setbacks);
 }
 
 static bool may_have_work(const Balancer *b, const ShardLayout *layout)

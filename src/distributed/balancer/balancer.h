@@ -17,6 +17,7 @@ typedef struct Balancer {
     int64_t job;
     GroupList active;
     U64Map ordered_us;             /* by database: when this round has last ordered it to move */
+    U64Map setbacks;               /* by database: how often the move that it has ordered had to begin anew */
     VEC(struct Surveyed) surveyed; /* the databases as the round sees them, by OID */
     int64_t surveyed_us;
 
@@ -34,6 +35,12 @@ STATUS balancer_sample(Ctx *cx, Engine *e, Balancer *b);
  * b->awaited, and brings *io_roster up to date. Uses cx->arena.
  */
 STATUS balancer_step(Ctx *cx, Engine *e, Balancer *b, const ShardLayout *layout, uint32_t n_nodes, Roster **io_roster);
+
+/*
+ * Notes that the clients of a database have made its move begin anew, by DDL or by a long transaction. Returns whether the
+ * move should be cancelled: this round has ordered it only to level the groups, and it has had too many setbacks.
+ */
+bool balancer_gives_up(Balancer *b, Oid database, GroupId owner);
 
 /* Returns whether the last step has found that this rebalancing job needs no further database to move. */
 bool balancer_is_done(const Balancer *b, int64_t job);

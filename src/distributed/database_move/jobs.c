@@ -193,6 +193,7 @@ static Status restart_progress(void *partitioner, Ctx *cx, Roster *r)
 
 typedef struct Failure {
     const Partitioner *partitioner;
+    JobState state;
     Error cause;
 } Failure;
 
@@ -200,7 +201,7 @@ static Status fail_job(void *failure, Ctx *cx, Roster *r)
 {
     const Failure *f = failure;
     (void)cx;
-    roster_end_job(own_job(f->partitioner, r), JOB_FAILED, os_wall_us(), "%s",
+    roster_end_job(own_job(f->partitioner, r), f->state, os_wall_us(), "%s%s", f->state == JOB_CANCELLED ? "given up: " : "",
                    f->cause.message != NULL ? f->cause.message : "unknown error");
     return ST_OK;
 }
@@ -218,7 +219,7 @@ static bool is_transient(Status st)
 
 static Status move_database(Partitioner *p, const PartitionTask *task)
 {
-    Failure failure = {.partitioner = p};
+    Failure failure = {.partitioner = p, .state = JOB_FAILED};
     Lsn gate = LSN_NONE;
     if (p->last_database_job != task->job) {
         p->n_database_failures = 0;
@@ -233,7 +234,10 @@ static Status move_database(Partitioner *p, const PartitionTask *task)
         return ST_OK;
     }
     const bool is_refused = st == ST_OBJECT_NOT_IN_PREREQUISITE_STATE || st == ST_DISK_FULL;
-    if (is_transient(st) || (!is_refused && ++p->n_database_failures < FAILURES_MAX)) {
+    const bool is_setback = st == ST_OBJECT_IN_USE || st == ST_LOCK_NOT_AVAILABLE;
+    if (is_setback && balancer_gives_up(&p->balancer, task->dbid, task->from)) {
+        failure.state = JOB_CANCELLED;
+    } else if (is_transient(st) || (!is_refused && ++p->n_database_failures < FAILURES_MAX)) {
         return st;
     }
     err_copy(&failure.cause, &p->error);

@@ -24,6 +24,7 @@ enum {
     CAUGHT_UP_US = 50 * 1000,  /* a round of changes that takes no longer leaves few */
     CATCH_UP_ROUNDS = 16,
     MARK_ATTEMPTS = 8, /* after which other tasks get their turn, since no work is lost yet */
+    SWITCH_ATTEMPTS = 64, /* likewise, if they have also taken as long as the copy that is then lost */
     REPORT_US = 250 * 1000,
 };
 
@@ -254,8 +255,10 @@ static Status hold(Move *m, bool holds_target, const char **out_obstacle)
 /* One attempt at a step that needs the database held. It sets *out_obstacle if the step has to be tried again. */
 typedef Status Attempt(Move *m, const char **out_obstacle);
 
-static Status repeat(Move *m, Attempt *attempt, unsigned n_max)
+/* It gives up with 55P03 after so many attempts, but not before `least_us` has passed. */
+static Status repeat(Move *m, Attempt *attempt, unsigned n_max, int64_t least_us)
 {
+    const int64_t until_us = os_monotonic_us() + least_us;
     for (unsigned n = 1;; n++) {
         const char *obstacle = NULL;
         TRY(attempt(m, &obstacle));
@@ -265,7 +268,7 @@ static Status repeat(Move *m, Attempt *attempt, unsigned n_max)
         }
         TRY(let_go(m));
         TRY(report(m, obstacle));
-        if (n == n_max) {
+        if (n >= n_max && os_monotonic_us() >= until_us) {
             return err_set(&m->session->error, ST_LOCK_NOT_AVAILABLE, "%s", obstacle);
         }
         TRY(partitioner_pause(&m->session->cx, MIN(MAX(m->patience_us, 4 * m->last_hold_us), PAUSE_US_MAX)));
@@ -396,11 +399,12 @@ static Status run(Move *m)
     TRY(session_begin_read_committed(m->session));
     TRY(database_check_move(&m->call, m->database, m->from, m->to));
     TRY(announce(m));
-    TRY(repeat(m, try_to_mark, MARK_ATTEMPTS));
+    TRY(repeat(m, try_to_mark, MARK_ATTEMPTS, 0));
     TRY(let_go(m));
     TRY(database_move_reach(m->session, STAGE_DB_MARKED));
+    const int64_t copy_start_us = os_monotonic_us();
     TRY(copy(m));
-    TRY(repeat(m, try_to_switch, 0));
+    TRY(repeat(m, try_to_switch, SWITCH_ATTEMPTS, os_monotonic_us() - copy_start_us));
     return change_owner(m);
 }
 
