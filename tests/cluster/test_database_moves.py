@@ -237,6 +237,20 @@ def a_definition_makes_the_move_begin_anew():
                 expect(c, test, "t")
 
 
+def jobs_follow_a_role_that_is_renamed_meanwhile():
+    """The session that renames the role is in another database, so the feed does not record its change of cron.job."""
+    with database("timed", """create extension pg_cron; create role nightly login;
+                  select cron.schedule_in_database('j', '0 0 1 1 *', 'select 1', 'timed', 'nightly')""") as admin:
+        with stopping_at(admin, CAUGHT_UP):
+            job = order(admin, "timed", 2)
+            await_stage(admin, CAUGHT_UP)
+            admin.query("alter role nightly rename to yearly")
+        await_job(admin, job)
+        move(admin, "timed", 1)
+        with connect("timed") as c:
+            expect(c, "select username from cron.job", "yearly")
+
+
 def a_concurrent_refresh_arrives():
     with database("fresh", """create table t as select 1 as k; create materialized view v as table t;
                               create unique index on v (k)""") as admin:
@@ -357,7 +371,8 @@ def a_group_without_space_refuses():
 CASES = [everything_arrives, orders_are_checked, a_long_transaction_delays_the_move_and_nobody_else]
 if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, temporary_tables_and_analyze_do_not_disturb,
-              a_definition_makes_the_move_begin_anew, a_move_is_cancelled_and_a_database_dropped]
+              a_definition_makes_the_move_begin_anew, jobs_follow_a_role_that_is_renamed_meanwhile,
+              a_move_is_cancelled_and_a_database_dropped]
 if IS_LONG:
     CASES += [a_subscription_goes_on, a_closed_database_with_many_tables_and_another_encoding_moves]
 if IS_LONG and HAS_PLANTS:

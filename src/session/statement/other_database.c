@@ -4,6 +4,7 @@
 #include "session/statement/other_database.h"
 
 #include "catalog/other_database.h"
+#include "catalog/shard/transfer/watch.h"
 #include "session/access/code_privileges.h"
 #include "session/core.h"
 #include "session/plan_cache/validation.h"
@@ -85,6 +86,9 @@ static Status change_elsewhere(Change *c, Oid database)
     s->own->block.read_only = true; /* for routines; execute_unrecorded does not ask */
     s->view.temp = 0;
     const Status st = catalog_in_database(&s->cx, &s->view, database, plan_and_execute, c);
+    if (c->counts.changed > 0) {
+        catalog_watch_note_unrecorded(s->view.catalog, database);
+    }
     s->view.temp = temp;
     s->own->block.read_only = was_read_only;
     forget_database(s);

@@ -12,7 +12,8 @@
  * dropped.
  *
  * A session's counters and events belong to its own database. So in another one the statement is neither counted nor
- * recorded for change feeds, and the routines of its checks and indexes can only read.
+ * recorded for change feeds, and the routines of its checks and indexes can only read. If it changes a row, a move of
+ * that database begins anew.
  */
 STATUS session_change_in_database(Session *s, Oid database, const char *sql, const char *const params[2],
                                   uint64_t *out_rows);

@@ -194,6 +194,11 @@ Status watch_note_write(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *
     return st;
 }
 
+void catalog_watch_note_unrecorded(Catalog *c, Oid database)
+{
+    tell_watches(c, database, NULL);
+}
+
 /* ---- for the copy ---- */
 
 Status catalog_watch_check(Ctx *cx, CatWatch *watch)

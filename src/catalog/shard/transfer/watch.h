@@ -38,6 +38,9 @@ STATUS catalog_watch_check(Ctx *cx, CatWatch *watch);
  */
 void catalog_watch_take(CatWatch *watch, Txn *txn, WatchedKey *out_key, bool *out_is_found);
 
+/* Reports that a definition has changed rows of the database's tables without recording them for the feed. */
+void catalog_watch_note_unrecorded(Catalog *c, Oid database);
+
 /* For table.c: reports a write that is about to happen. `old` is NULL for an insert, and `now` for a delete. */
 STATUS watch_note_write(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *old, const HeapValue *now);
 
