@@ -42,6 +42,10 @@ EVERYTHING = f"""
     create index on wide using hash (word); create index on wide using gin (tags); create index on wide using gin (doc);
     create index on wide using gin (word gin_trgm_ops); create index on wide using spgist (at);
     create index on wide using brin (d); create index on wide using hnsw (e vector_l2_ops);
+    create table words (n int); insert into words values (3);
+    create function is_listed(int) returns bool language plpgsql immutable
+        as $$ begin return exists (select from public.words where n = $1); end $$;
+    create index on wide (id) where is_listed(id);
     create table parts (k int references wide, v numeric) partition by range (k);
     create table low partition of parts for values from (1) to (100); create table rest partition of parts default;
     insert into parts select g, g / 3.0 from generate_series(1, 300) g;
@@ -59,7 +63,7 @@ EVERYTHING = f"""
     create function refuse() returns trigger language plpgsql as $$ begin raise 'fired'; end $$;
     create trigger refuses before insert on fleeting for each row execute function refuse()"""
 INDEXED = ["word = 'w17'", "word < 'w3'", "twice(d) = 6 and m = 'high'", "tags @> array[3]", "doc @> '{\"k\": 2}'",
-           "word like '%w12%'", "at <@ box '(1,1),(9,9)'", "d between 5 and 9", "during @> 7",
+           "word like '%w12%'", "at <@ box '(1,1),(9,9)'", "d between 5 and 9", "during @> 7", "is_listed(id)",
            "true order by e <-> '[7,2,1]' limit 1"]
 
 

@@ -182,13 +182,16 @@ static Status copy_table(Session *s, CatView *v, Reading *r, Oid table, bool *ou
     return st;
 }
 
+/* A batch ends after the last plain table, so that the functions of the others' indexes find its rows committed. */
 static Status copy_tables(Session *s, CatView *v, Reading *r)
 {
     enum { TABLES_AT_A_TIME = 256 };
     DatabaseSource *source = r->source;
-    const CatOids tables = catalog_export_tables(source->export);
+    unsigned n_plain = 0;
+    const CatOids tables = catalog_export_tables(source->export, &n_plain);
+    const unsigned end = source->table_at < n_plain ? n_plain : tables.n;
     bool has_more = false;
-    for (unsigned n = 0; source->table_at < tables.n && !has_more && n < TABLES_AT_A_TIME; n++) {
+    for (unsigned n = 0; source->table_at < end && !has_more && n < TABLES_AT_A_TIME; n++) {
         TRY(copy_table(s, v, r, tables.v[source->table_at], &has_more));
         if (!has_more) {
             source->place = (ScanPlace){0};

@@ -31,6 +31,7 @@ struct CatExport {
     VEC(Stored) stored; /* by age, which orders the indexes of a table (I12 of the catalog's README) */
     size_t n_stored_done;
     VEC(Oid) tables;
+    unsigned n_plain; /* of `tables`, at the front: those whose indexes call no function of a user */
     VEC(Sequence) sequences;
 };
 
@@ -73,9 +74,10 @@ Status catalog_export_check(Ctx *cx, CatExport *x)
     return catalog_watch_check(cx, x->watch);
 }
 
-CatOids catalog_export_tables(const CatExport *x)
+CatOids catalog_export_tables(const CatExport *x, unsigned *out_n_plain)
 {
     ASSERT(x->has_begun && x->n_stored_done == x->stored.n);
+    *out_n_plain = x->n_plain;
     return (CatOids){x->tables.v, (unsigned)x->tables.n};
 }
 
@@ -156,6 +158,40 @@ static Status list_objects(Ctx *cx, CatView *v, CatExport *x)
     return sort_array(cx, x->stored.v, x->stored.n, sizeof *x->stored.v, by_age, NULL);
 }
 
+static Status note_if_function(void *io_calls, Ctx *cx, const CatRow *dependency)
+{
+    (void)cx;
+    *(bool *)io_calls |= cat_get_oid(&dependency->values[pg_depend_refclassid]) == cat_table_defs[CAT_pg_proc].oid;
+    return ST_OK;
+}
+
+static Status indexes_call_function(Ctx *cx, CatView *v, Oid table, bool *out_call)
+{
+    const HeapValue key = cat_oid(table);
+    CatRowSet indexes;
+    *out_call = false;
+    TRY(cat_find(cx, v, pg_index_indrelid_index, &key, 1, &indexes));
+    for (const CatRow *index = indexes.rows; index < indexes.rows + indexes.n; index++) {
+        const HeapValue depender[] = {cat_oid(cat_table_defs[CAT_pg_class].oid), index->values[pg_index_indexrelid]};
+        TRY(cat_find_each(cx, v, pg_depend_depender_index, depender, ARRAY_LEN(depender), note_if_function, out_call));
+    }
+    return ST_OK;
+}
+
+static Status note_table(Ctx *cx, CatView *v, CatExport *x, Oid table)
+{
+    bool calls_function = false;
+    TRY(indexes_call_function(cx, v, table, &calls_function));
+    if (!VEC_PUSH(&x->tables, table)) {
+        return ctx_nomem(cx, x->tables.n * sizeof table);
+    }
+    if (!calls_function) {
+        x->tables.v[x->tables.n - 1] = x->tables.v[x->n_plain];
+        x->tables.v[x->n_plain++] = table;
+    }
+    return ST_OK;
+}
+
 static Status note_table_or_sequence(Ctx *cx, CatView *v, CatExport *x, Oid relation, ObjectRef object)
 {
     const HeapValue key = cat_oid(relation);
@@ -163,7 +199,7 @@ static Status note_table_or_sequence(Ctx *cx, CatView *v, CatExport *x, Oid rela
     CatRow definition;
     TRY(cat_find_one(cx, v, pg_sequence_seqrelid_index, &key, 1, &definition));
     if (definition.values == NULL) {
-        return VEC_PUSH(&x->tables, relation) ? ST_OK : ctx_nomem(cx, x->tables.n * sizeof relation);
+        return note_table(cx, v, x, relation);
     }
     if (!VEC_RESERVE(&x->sequences, 1)) {
         return ctx_nomem(cx, x->sequences.n * sizeof sequence);

@@ -32,8 +32,11 @@ STATUS catalog_export_check(Ctx *cx, CatExport *export);
  */
 STATUS catalog_export_snapshot(Ctx *cx, CatView *v, CatExport *export, size_t bytes, StrBuf *out, bool *out_more);
 
-/* Lists the permanent relations that may have rows, once catalog_export_snapshot has no more. */
-CatOids catalog_export_tables(const CatExport *export);
+/*
+ * Lists the permanent relations that may have rows, once catalog_export_snapshot has no more. Those from *out_n_plain on
+ * have an index that calls a user's function. Such a function may read other tables, even if it is declared IMMUTABLE.
+ */
+CatOids catalog_export_tables(const CatExport *export, unsigned *out_n_plain);
 
 /* Appends the entries for what has changed since, by a snapshot of now, until `out` has about `bytes`. */
 STATUS catalog_export_changes(Ctx *cx, CatView *v, CatExport *export, size_t bytes, StrBuf *out, bool *out_more);
