@@ -3,6 +3,7 @@
  *
  * Recovery, an upgrade and purge come before the verifier. They run on an overlay, so the directory stays as it is.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/try.h"
@@ -75,7 +76,7 @@ static void report_of_group(void *name, const char *text)
     printf("group %s: %s\n", (const char *)name, text);
 }
 
-static Status check_group_directory(Server *s, const char *path)
+static Status check_group_directory(Server *s, const char *path, uint32_t group)
 {
     const char *settings[2 * (OWN_SETTINGS + ARRAY_LEN(KEY_SETTINGS))];
     EngineOptions o = s->options;
@@ -86,6 +87,7 @@ static Status check_group_directory(Server *s, const char *path)
         settings[2 * (OWN_SETTINGS + i) + 1] = s->keys[i].len > 0 ? s->keys[i].p : "";
     }
     o.key_home = dir;
+    o.group = group;
     o.settings = settings;
     o.n_settings = ARRAY_LEN(settings) / 2;
     TRY(vfs_open_tree(s->options.vfs, path, s->budget, &s->err, &o.vfs));
@@ -112,7 +114,7 @@ static Status check_group(void *arg, const char *name)
     s->check.report = report_of_group;
     s->check.arg = group;
     const Status st = is_backup ? err_set(&s->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "its restore is not finished")
-                                : check_group_directory(s, path);
+                                : check_group_directory(s, path, (uint32_t)strtoul(name, NULL, 10));
     s->check.arg = NULL;
     if (st != ST_OK) {
         printf("group %s cannot be checked: %s\n", name, s->err.message != NULL ? s->err.message : status_text(st));
@@ -133,6 +135,7 @@ static int check_server(const EngineOptions *o, Budget *budget)
 {
     Server s = {.options = *o, .budget = budget, .check = {.report = report, .progress = verbose != NULL ? progress : NULL}};
     const int64_t begin_us = os_monotonic_us();
+    s.options.group = group_of_directory(dir);
     err_clear(&s.err);
     for (size_t i = 0; i < ARRAY_LEN(s.keys); i++) {
         strbuf_init(&s.keys[i], budget);

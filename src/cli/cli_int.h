@@ -42,6 +42,7 @@ int say_failed(const char *command, const Error *err);
 
 bool is_node_directory(const char *data); /* Has it joined or founded a cluster, or begun to join one? */
 bool is_replica_directory(const char *data); /* Is it groups/ID of such a node? */
+uint32_t group_of_directory(const char *data); /* Returns ID for groups/ID of another data directory, and otherwise 0. */
 
 /* ---- the log of a program: standard error or a file ---- */
 

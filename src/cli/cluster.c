@@ -31,17 +31,36 @@ bool is_node_directory(const char *data)
     return snprintf(path, sizeof path, "%s/%s", data, PEER_IDENTITY_FILE) < (int)sizeof path && access(path, F_OK) == 0;
 }
 
+/* Returns ID if `data` is a folder groups/ID, and then the directory above `groups`. Otherwise it returns 0. */
+static uint32_t split_group_directory(const char *data, char out_top[PATH_MAX])
+{
+    char *last = realpath(data, out_top) != NULL ? strrchr(out_top, '/') : NULL;
+    if (last == NULL || last[1] == '\0' || last[1 + strspn(last + 1, "0123456789")] != '\0') {
+        return 0;
+    }
+    const uint32_t group = (uint32_t)strtoul(last + 1, NULL, 10);
+    *last = '\0';
+    last = strrchr(out_top, '/');
+    if (last == NULL || strcmp(last, "/groups") != 0) {
+        return 0;
+    }
+    last[1] = '\0';
+    return group;
+}
+
+uint32_t group_of_directory(const char *data)
+{
+    char top[PATH_MAX], path[PATH_MAX];
+    const uint32_t group = split_group_directory(data, top);
+    const bool has_home =
+        group != 0 && snprintf(path, sizeof path, "%scontrol", top) < (int)sizeof path && access(path, F_OK) == 0;
+    return has_home ? group : 0;
+}
+
 bool is_replica_directory(const char *data)
 {
-    char path[PATH_MAX], real[PATH_MAX];
-    char *last = realpath(data, real) != NULL ? strrchr(real, '/') : NULL;
-    if (last == NULL || last[1] == '\0' || last[1 + strspn(last + 1, "0123456789")] != '\0') {
-        return false;
-    }
-    *last = '\0';
-    last = strrchr(real, '/');
-    return last != NULL && strcmp(last, "/groups") == 0 &&
-           snprintf(path, sizeof path, "%s/..", real) < (int)sizeof path && is_node_directory(path);
+    char top[PATH_MAX];
+    return split_group_directory(data, top) != 0 && is_node_directory(top);
 }
 
 int cluster_main(int argc, char **argv)

@@ -1,6 +1,7 @@
 distributed_sources = files(
   'backup/archives.c',
   'backup/collect.c',
+  'backup/databases.c',
   'backup/restore.c',
   'backup/source.c',
   'call/choose.c',

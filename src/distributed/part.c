@@ -52,7 +52,7 @@ static Status serve(Ctx *cx, Engine *e)
 {
     TRY(promote(cx, e));
     TRY(local_groups_open(cx, e));
-    return lead(cx, e);
+    return local_groups_are_restored(e) ? ST_OK : lead(cx, e); /* restore_gather_groups starts the manager */
 }
 
 static void interrupt(Engine *e)

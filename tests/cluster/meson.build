@@ -39,6 +39,7 @@ cluster_scripts = [
   'test_cluster_wide',
   'test_database_move_nodes',
   'test_database_moves',
+  'test_database_backups',
 ]
 foreach name : cluster_scripts
   test('cluster' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'cluster', protocol: 'tap', timeout: 600)

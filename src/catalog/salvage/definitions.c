@@ -10,6 +10,7 @@
 #include "catalog/builtin/rows_int.h"
 #include "catalog/rights/shared_depend.h"
 #include "catalog/salvage/salvage_int.h"
+#include "catalog/shard/database_owner.h"
 #include "catalog/upgrade/upgrade_int.h"
 
 enum { OID_CLASS_CLASS = 1259 };
@@ -405,6 +406,20 @@ static Status in_transaction(Ctx *cx, CatSalvage *s, Oid database, Status (*mend
     return ST_OK;
 }
 
+/* Another group has the catalog of a database that it owns. */
+static Status mend_if_here(Ctx *cx, CatSalvage *s, Oid database)
+{
+    CatView shared;
+    CatDatabaseOwner row = {0};
+    TRY(internal_begin(cx, s->catalog, 0, &shared));
+    TRY(internal_end(cx, &shared, catalog_database_owner(cx, &shared, database, &row)));
+    if (row.owner != OWNER_NONE && row.owner != catalog_group(s->catalog)) {
+        return ST_OK;
+    }
+    TRY(in_transaction(cx, s, database, mend_database));
+    return in_transaction(cx, s, database, mend_shared_dependencies);
+}
+
 Status definitions_mend(Ctx *cx, CatSalvage *s)
 {
     const size_t named = s->database_names.count;
@@ -416,8 +431,7 @@ Status definitions_mend(Ctx *cx, CatSalvage *s)
         TRY(upgrade_catalog(cx, s->catalog, CATALOG_FORMAT, &complete));
     }
     while (u64map_next(&s->database_names, &cursor, &database, &name)) {
-        TRY(in_transaction(cx, s, (Oid)database, mend_database));
-        TRY(in_transaction(cx, s, (Oid)database, mend_shared_dependencies));
+        TRY(mend_if_here(cx, s, (Oid)database));
     }
     return in_transaction(cx, s, 0, mend_shared_dependencies);
 }

@@ -73,7 +73,8 @@ static Status open_copy(Vfs *copy, Salvage *salvage, Error *err, Engine **out_en
                              .must_exist = true,
                              .no_threads = true,
                              .salvage = salvage,
-                             .key_home = dir};
+                             .key_home = dir,
+                             .group = group_of_directory(dir)};
     return engine_open(&o, err, out_engine);
 }
 

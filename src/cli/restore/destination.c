@@ -63,6 +63,12 @@ Status destination_open(Ctx *cx, const char *path, Destination *d)
     return empty(d, cx->err);
 }
 
+Status destination_empty(Ctx *cx, Destination *d)
+{
+    ASSERT(d->lock != NULL);
+    return empty(d, cx->err);
+}
+
 /* ---- copying ---- */
 
 typedef struct Copying {
@@ -71,6 +77,7 @@ typedef struct Copying {
     uint64_t done_bytes, total_bytes;
     BackupProgress *progress;
     void *arg;
+    CopiedFiles files;
     Checksum checksum;
 } Copying;
 
@@ -80,8 +87,11 @@ static Status copy_content(Ctx *cx, Copying *c, const ManifestFile *listed, File
     const char *slash = strrchr(listed->path, '/');
     const bool is_sparse = strcmp(slash != NULL ? slash + 1 : listed->path, "data") == 0;
     ManifestFile found = *listed;
-    TRY(checksum_begin(&c->checksum, listed->kind, cx->err));
     TRY(file_truncate(to, listed->bytes, cx->err));
+    if (is_sparse && c->files == COPY_NO_PAGES) {
+        return ST_OK;
+    }
+    TRY(checksum_begin(&c->checksum, listed->kind, cx->err));
     for (uint64_t at = 0; at < listed->bytes; at += PIECE_BYTES) {
         const size_t len = listed->bytes - at < PIECE_BYTES ? (size_t)(listed->bytes - at) : PIECE_BYTES;
         TRY(file_read(from, c->piece, len, at, cx->err));
@@ -89,7 +99,9 @@ static Status copy_content(Ctx *cx, Copying *c, const ManifestFile *listed, File
         const bool is_hole = is_sparse && c->piece[0] == 0 && memcmp(c->piece, c->piece + 1, len - 1) == 0;
         TRY(is_hole ? ST_OK : file_write(to, c->piece, len, at, cx->err));
         c->done_bytes += len;
-        c->progress(c->arg, c->done_bytes, c->total_bytes);
+        if (c->progress != NULL) {
+            c->progress(c->arg, c->done_bytes, c->total_bytes);
+        }
     }
     TRY(checksum_end(&c->checksum, cx->err, found.checksum));
     TRY(manifest_compare(listed, &found, cx->err)); /* recovery would pass over a torn page without a word */
@@ -119,10 +131,11 @@ static Status copy_file(Ctx *cx, Copying *c, const ManifestFile *listed)
     return st == ST_OK ? each_folder(cx, c->to, listed->path, vfs_sync_dir) : st;
 }
 
-Status destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, BackupProgress *progress,
-                        void *arg)
+Status destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, CopiedFiles files,
+                        BackupProgress *progress, void *arg)
 {
-    Copying c = {backup, d->vfs, mem_alloc(cx->budget, PIECE_BYTES), 0, manifest_bytes(manifest), progress, arg, {0}};
+    Copying c = {backup, d->vfs, mem_alloc(cx->budget, PIECE_BYTES), 0, manifest_bytes(manifest), progress, arg,
+                 files,  {0}};
     if (c.piece == NULL) {
         return ctx_nomem(cx, PIECE_BYTES);
     }

@@ -33,7 +33,7 @@ RestoreMoment restore_moment_of_home(const Restore *home, const BackupLabel *lab
     if (home->archive != NULL) {
         const bool is_by_time = home->target == RESTORE_TO_TIME;
         moment.time_us = is_by_time ? home->time_us : home->first_left_out.time_us;
-        moment.before_ts = home->wants_all ? (Ts){WANTS_ALL} : is_by_time ? TS_NONE : home->first_left_out.ts;
+        moment.before_ts = home->wants_all ? (Ts){WANTS_ALL} : is_by_time ? home->before_ts : home->first_left_out.ts;
     }
     return moment;
 }

@@ -6,14 +6,16 @@
 #include <unistd.h>
 
 #include "base/try.h"
-#include "boot/boot.h"
 #include "cli/backup/backup_int.h"
 #include "cli/key_option.h"
 #include "cli/restore/choice.h"
 #include "cli/restore/destination.h"
 #include "cli/restore/groups.h"
+#include "cli/restore/histories.h"
 #include "cli/restore/one_group.h"
+#include "cli/restore/recovery.h"
 #include "cli/restore/table.h"
+#include "cli/restore/xid_search.h"
 #include "os/signal.h"
 #include "os/tree.h"
 #include "s3/location.h"
@@ -23,7 +25,6 @@
 #include "storage/archive/side_file.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
-#include "storage/seal/keyring.h"
 #include "txn/commit_record.h"
 #include "types/datetime/timezone.h"
 #include "types/func.h"
@@ -54,7 +55,9 @@ static const Option options[] = {
     {"moment", 0, "M", "for a further group: what the restore of group 1 has printed", &moment, NULL, false},
     {"key-file", 0, "FILE", "master keys, if the backup or the archive is encrypted", &key_file, NULL, false},
     {"quiet", 'q', NULL, "prints only warnings and errors", &quiet, NULL, false},
-    {"database", 'd', "NAME", "for --table: the server's database, or a URI", &server.database, NULL, false},
+    {"database", 'd', "NAME",
+     "for --table: the server's database, or a URI; otherwise\nthe database of --before-xid's transaction",
+     &server.database, NULL, false},
     {"from-database", 0, "NAME", "for --table: the backup's database, if it is another", &from_database, NULL, false},
     LOGIN_OPTIONS(server),
 };
@@ -76,6 +79,8 @@ typedef struct Job {
     Destination destination;
     HistoryId begun;
     GroupNumbers further; /* the groups beside home */
+    bool is_whole;        /* all of them have moved into home */
+    GroupCommit found;    /* of --before-xid, if it was searched for by its database */
     /* With --group: */
     GroupId only;         /* 0 = all */
     RestoreMoment moment; /* read for a further group, and made by home */
@@ -84,8 +89,6 @@ typedef struct Job {
 } Job;
 
 /* ---- the temporary directory of a restore without --data ---- */
-
-#define TEMPORARY_POOL_SIZE "256MB" /* the server may share the machine, and has taken the configured pool */
 
 /* The shell passes nothing to its job, or to its clean-up. */
 static struct {
@@ -211,7 +214,6 @@ static Status open_backup(Ctx *cx, Job *job)
 static Status find_groups(Ctx *cx, Job *job)
 {
     TRY(backup_list_groups(cx, job->backup, &job->further));
-    TRY(job->only != 0 ? manifest_keep_group(cx, &job->manifest, &job->further, job->only) : ST_OK);
     if (job->only > GROUP_HOME) {
         return restore_moment_apply(cx, &job->moment, &job->label, &job->restore);
     }
@@ -219,11 +221,33 @@ static Status find_groups(Ctx *cx, Job *job)
                               : ST_OK;
 }
 
+/* With one group, a transaction's number says all. */
+static Status search_xid(Ctx *cx, Job *job)
+{
+    const char *database = table != NULL ? job->table.database : server.database;
+    if (job->restore.target != RESTORE_BEFORE_XID || database == NULL || job->further.n == 0 ||
+        job->restore.archive == NULL) {
+        return ST_OK;
+    }
+    const XidSearch search = {job->backup,       &job->manifest, &job->label, &job->further,
+                              &job->destination, key_file,       database};
+    (void)begin_step("Searching the groups for the transaction");
+    TRY(xid_search_run(cx, &search, &job->restore, &job->found));
+    if (job->found.group != GROUP_HOME) {
+        job->restore = restore_before_commit(&job->restore, &job->found.commit);
+    }
+    return ST_OK;
+}
+
 static Status copy(Ctx *cx, Job *job)
 {
     const Restore *r = &job->restore;
+    if (job->only != 0) {
+        TRY(manifest_keep_group(cx, &job->manifest, &job->further, job->only));
+    }
     Progress progress = begin_step("Copying and verifying the backup");
-    const Status st = destination_copy(cx, &job->destination, job->backup, &job->manifest, show_progress, &progress);
+    const Status st =
+        destination_copy(cx, &job->destination, job->backup, &job->manifest, COPY_ALL, show_progress, &progress);
     progress_end(&progress);
     if (st != ST_OK || r->archive == NULL || job->only > GROUP_HOME) {
         return st;
@@ -232,16 +256,27 @@ static Status copy(Ctx *cx, Job *job)
                                 job->destination.vfs);
 }
 
+static Status move_home(Ctx *cx, Engine *engine, EndedHistories *ended, bool *out_is_whole)
+{
+    TRY(histories_end(cx, engine, ended));
+    TRY(restore_gather_groups(cx, engine, out_is_whole));
+    return histories_begin_again(cx, engine, ended);
+}
+
 static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole)
 {
+    EndedHistories ended = {.budget = cx->budget};
     if (job->further.n > 0) {
-        (void)begin_step("Moving all shards into one group");
+        (void)begin_step("Moving all shards and databases into one group");
     }
-    TRY(restore_gather_groups(cx, engine, out_is_whole));
+    const Status st = move_home(cx, engine, &ended, out_is_whole);
+    VEC_DONE(&ended);
+    TRY(st);
     if (!*out_is_whole) {
-        (void)fprintf(stderr,
-                      "Some shards have not moved, and are still in the folder \"groups\". A server goes on with "
-                      "them; rustdb_cluster_jobs shows what they wait for, such as a prepared transaction.\n");
+        (void)fprintf(
+            stderr,
+            "Some shards or databases have not moved, and are still in the folder \"groups\". A server goes on with "
+            "them; rustdb_cluster_jobs shows what they wait for, such as a prepared transaction.\n");
     }
     return ST_OK;
 }
@@ -261,83 +296,90 @@ static void print_destinations(const Job *job, Engine *engine)
     }
 }
 
-static Status after_replay(Ctx *cx, Job *job, Engine *engine, bool *out_is_whole)
+/* Without a database, the number is taken for one of the home group, which may have nothing to do with the one meant. */
+static Status require_database_of_xid(Ctx *cx, const Job *job, Engine *engine)
 {
+    uint32_t n_away = 0;
+    if (job->restore.target == RESTORE_BEFORE_XID && job->found.group == 0) {
+        TRY(restore_count_databases_away(cx, engine, &n_away));
+    }
+    if (n_away == 0) {
+        return ST_OK;
+    }
+    const Status st = err_set(cx->err, ST_INVALID_PARAMETER_VALUE,
+                              "--before-xid needs --database, because the databases are spread over several groups");
+    err_hint(cx->err, "Name the database in which the transaction ran.");
+    return st;
+}
+
+static Status copy_table(Ctx *cx, Job *job, Engine *home)
+{
+    Engine *owner = NULL;
+    (void)begin_step("Copying the table");
+    TRY(restore_engine_of_database(cx, home, job->table.database, &owner));
+    return table_restore_run(cx, &job->table, owner);
+}
+
+/* RecoveredFn */
+static Status after_replay(void *arg, Ctx *cx, Engine *engine)
+{
+    Job *job = arg;
+    TRY(require_database_of_xid(cx, job, engine));
     print_destinations(job, engine);
     job->begun = store_history(engine_store(engine));
     if (job->only == GROUP_HOME) {
         job->moment = restore_moment_of_home(&job->restore, &job->label, job->begun);
+    }
+    if (job->only == GROUP_HOME || table != NULL) {
         TRY(restore_further_members(cx, engine, &job->members));
         TRY(require_members(cx, &job->members, &job->further));
     }
     if (table != NULL) {
-        TRY(restore_further_members(cx, engine, &job->members));
-        TRY(require_members(cx, &job->members, &job->further));
-        (void)begin_step("Copying the table");
-        return table_restore_run(cx, &job->table, engine);
+        return copy_table(cx, job, engine);
     }
-    TRY(job->only == 0 ? gather(cx, job, engine, out_is_whole) : ST_OK);
+    if (job->only == 0) {
+        TRY(gather(cx, job, engine, &job->is_whole));
+    }
     return engine_checkpoint(engine, cx->err); /* engine_close would not tell of a failure */
 }
 
-static Status replay(Ctx *cx, Job *job, const char *directory, Restore *restore, bool has_keys, bool *out_is_whole)
+static Recovery begin_recovery(const Job *job)
 {
-    char key_path[PATH_MAX];
-    const uint32_t skipped = temporary.parent == NULL;
-    const char *const settings[] = {"buffer_pool_size",       TEMPORARY_POOL_SIZE,
-                                    "key_rotation_interval",  "0",
-                                    "encryption_key_file",    key_file_setting(key_file, key_path),
-                                    "encryption_key_command", ""};
-    ProgramLog log;
-    Engine *engine = NULL;
     (void)begin_step("Replaying the log");
-    program_log_init(&log, quiet != NULL ? LOG_WARNING : LOG_INFO);
-    const EngineOptions o = {.dir = directory,
-                             .log = &log.log,
-                             .settings = &settings[(size_t)2 * skipped],
-                             .n_settings = (has_keys ? 4 : 2) - skipped,
-                             .must_exist = true,
-                             .restore = restore,
-                             .leaves_archive = true};
-    TRY(engine_open(&o, cx->err, &engine));
-    const Status st = after_replay(cx, job, engine, out_is_whole);
-    engine_close(engine, st == ST_OK && table == NULL);
-    return st;
+    return (Recovery){.directory = job->destination.vfs,
+                      .key_file = key_file,
+                      .is_temporary = temporary.parent != NULL,
+                      .is_discarded = table != NULL,
+                      .is_quiet = quiet != NULL};
 }
 
 static Status recover(Ctx *cx, Job *job)
 {
-    bool is_whole = false;
-    TRY(replay(cx, job, vfs_root(job->destination.vfs), &job->restore, key_file != NULL, &is_whole));
-    return is_whole && job->further.n > 0 ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
-                                          : ST_OK;
+    const Recovery recovery = begin_recovery(job);
+    TRY(recover_home(cx, &recovery, &job->restore, after_replay, job));
+    return job->is_whole && job->further.n > 0 ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
+                                               : ST_OK;
 }
 
-/* A further group can be younger than the cluster's encryption, and have no keys yet. */
 static Status recover_further(Ctx *cx, Job *job)
 {
-    Vfs *vfs = job->destination.vfs;
-    const char *folder = arena_printf(cx->arena, BACKUP_GROUPS_FOLDER "/%" PRIu32, job->only);
-    const char *keyring = folder != NULL ? arena_printf(cx->arena, "%s/" KEYRING_FILE, folder) : NULL;
-    const char *path = keyring != NULL ? arena_printf(cx->arena, "%s/%s", vfs_root(vfs), folder) : NULL;
+    const Recovery recovery = begin_recovery(job);
     char begun[HISTORY_TEXT_BYTES];
-    Restore own = {0};
-    bool has_keyring = false, is_whole = false;
-    TRY(path != NULL ? restore_prepare_group(cx, &job->restore, job->only, path, &own) : ctx_nomem(cx, PATH_MAX));
-    Status st = vfs_exists(vfs, keyring, cx->err, &has_keyring);
-    st = st == ST_OK ? replay(cx, job, path, &own, has_keyring && key_file != NULL, &is_whole) : st;
-    vfs_free(own.archive);
-    TRY(st);
+    TRY(recover_further_group(cx, &recovery, job->only, &job->restore, &(RestoreCommit){0}));
     history_id_text(job->moment.begun, begun);
-    return side_file_write(cx, vfs, RESTORED_GROUP_FILE, str_from(begun));
+    return side_file_write(cx, job->destination.vfs, RESTORED_GROUP_FILE, str_from(begun));
 }
 
 static Status run(Ctx *cx, Job *job)
 {
+    if (check != NULL || before_xid != NULL) {
+        key_file = key_file_rereadable(key_file);
+    }
     TRY(open_backup(cx, job));
     TRY(archive_path != NULL ? location_open(cx, NULL, archive_path, false, &job->restore.archive) : ST_OK);
     TRY(find_groups(cx, job));
     TRY(destination_open(cx, data, &job->destination));
+    TRY(search_xid(cx, job));
     TRY(copy(cx, job));
     TRY(job->only > GROUP_HOME ? recover_further(cx, job) : recover(cx, job));
     TRY(check != NULL && temporary.parent != NULL ? limit_pool(cx, job->destination.vfs) : ST_OK);
@@ -354,8 +396,14 @@ static void print_commit(const char *what, RestoreCommit commit)
 }
 
 /* Without a target nothing else shows that an archive has ended long ago. */
-static void print_extent(const Restore *r)
+static void print_extent(const Job *job)
 {
+    const Restore *r = &job->restore;
+    if (job->found.group > GROUP_HOME) {
+        printf("in group %" PRIu32 ", ", job->found.group);
+        print_commit("first commit left out", job->found.commit);
+        return;
+    }
     print_commit("last commit restored", r->last_restored);
     print_commit("first commit left out", r->first_left_out);
     if (r->target == RESTORE_TO_END || r->wants_all) {
@@ -387,7 +435,7 @@ static void print_result(const Job *job)
                                                                 : job->label.stop_us;
         printf("it has all groups as of %s; LSN and transactions are those of home\n", moment_text(at_us).text);
     }
-    print_extent(&job->restore);
+    print_extent(job);
 }
 
 /* One line. A repair, which errors of recovery suggest, is no remedy for a backup. */
@@ -430,7 +478,6 @@ static int check_result(void)
 
 static int run_and_report(Ctx *cx, Job *job)
 {
-    key_file = check != NULL ? key_file_rereadable(key_file) : key_file;
     if (run(cx, job) != ST_OK) {
         return refuse(cx->err, EXIT_FAILED);
     }
@@ -486,7 +533,7 @@ static void run_connected(Shell *s)
     } else if (quiet == NULL) {
         printf("table %s is restored as %s, with %" PRIu64 " row%s\n", job->table.old_name, job->table.new_name,
                job->table.rows, job->table.rows == 1 ? "" : "s");
-        print_extent(&job->restore);
+        print_extent(job);
     }
 }
 
@@ -501,8 +548,8 @@ static int run_for_table(Ctx *cx, Job *job)
 
 static Status read_options(Ctx *cx, Job *job)
 {
-    const char *const for_table[] = {new_name,    from_database,  server.database,    server.host,    server.port,
-                                     server.user, server.sslmode, server.sslrootcert, server.sslcert, server.sslkey};
+    const char *const for_table[] = {new_name,       from_database,      server.host,    server.port,  server.user,
+                                     server.sslmode, server.sslrootcert, server.sslcert, server.sslkey};
     const Status wrong = ST_INVALID_PARAMETER_VALUE;
     if (check != NULL && (table != NULL || group != NULL)) {
         return err_set(cx->err, wrong, "--check goes with neither --table nor --group");
@@ -516,6 +563,9 @@ static Status read_options(Ctx *cx, Job *job)
     for (size_t i = 0; table == NULL && i < ARRAY_LEN(for_table); i++) {
         TRY(for_table[i] == NULL ? ST_OK
                                  : err_set(cx->err, wrong, "--as and the options of a connection go with --table"));
+    }
+    if (server.database != NULL && table == NULL && before_xid == NULL) {
+        return err_set(cx->err, wrong, "--database goes with --table or --before-xid");
     }
     TRY(read_target(cx, &job->restore));
     return read_group(cx, job);

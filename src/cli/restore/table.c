@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "cli/restore/texts.h"
 #include "session/client_text.h"
 #include "session/worker.h"
 
@@ -102,36 +103,15 @@ typedef struct Copy {
     Ctx *cx;
     TableRestore *table;
     Session *past;
-    VEC(const char *) texts; /* the answers of the last query */
-    StrBuf rows;             /* not sent yet */
+    Texts texts; /* the answers of the last query */
+    StrBuf rows; /* not sent yet */
 } Copy;
 
 /* ---- the restored engine; its errors stay in the session until the end ---- */
 
-static Status start(Copy *c, const char *sql, Portal **out_portal)
-{
-    TRY(sql != NULL ? session_submit(c->past, sql, strlen(sql)) : ctx_nomem(c->cx, sizeof SUBJECT));
-    return session_next_statement(c->past, out_portal);
-}
-
-/* Appends the values of a query with one column of type text, except the nulls. */
 static Status collect(Copy *c, const char *sql)
 {
-    Portal *p = NULL;
-    Chunk *chunk = NULL;
-    PortalState state;
-    TRY(start(c, sql, &p));
-    do {
-        TRY(portal_next(p, 0, &chunk, &state));
-        for (uint32_t i = 0; chunk != NULL && i < chunk_rows(chunk); i++) {
-            if (!vec_is_null(&chunk->columns[0], sel_row(chunk->sel, i))) {
-                const Str value = strview_str(vec_at(&chunk->columns[0], sel_row(chunk->sel, i)));
-                const char *text = arena_strndup(c->cx->arena, value.p, value.len);
-                TRY(text != NULL && VEC_PUSH(&c->texts, text) ? ST_OK : ctx_nomem(c->cx, value.len));
-            }
-        }
-    } while (chunk != NULL);
-    return session_end_of_batch(c->past);
+    return texts_collect(c->cx, c->past, sql, &c->texts);
 }
 
 static Status ask_catalog(Copy *c, const char *query)
@@ -203,7 +183,7 @@ static Status copy_rows(Copy *c)
     Chunk *none = NULL;
     PortalState state;
     TRY(ask_catalog(c, READING));
-    TRY(start(c, c->texts.v[0], &p));
+    TRY(texts_start(c->cx, c->past, c->texts.v[0], &p));
     TRY(portal_next(p, 0, &none, &state));
     ASSERT(state == PORTAL_HAS_COPY);
     TRY(client_copy_begin(c->table->server, sql_format(c->cx->arena, "COPY %s FROM STDIN", c->table->new_name),

@@ -21,14 +21,21 @@ static void follow_keyring(ClusterNode *node)
     }
 }
 
+static EngineOptions options_for_tool(const ClusterNode *node)
+{
+    EngineOptions options = node->options.engine;
+    options.vfs = node->vfs;
+    options.group = node->entry != NULL ? replica_entry_group(node->entry) : 0;
+    return options;
+}
+
 /* Opens the engine as a follower, which writes no log. */
 static Status with_engine(Ctx *cx, ClusterNode *node, EngineTool *tool, void *arg)
 {
-    EngineOptions options = node->options.engine;
+    EngineOptions options = options_for_tool(node);
     Engine *engine = NULL;
     TRY(node_open_log(cx, node));
     follow_keyring(node);
-    options.vfs = node->vfs;
     options.entry_log = node->entry_log;
     Status st = engine_open(&options, cx->err, &engine);
     st = st == ST_OK ? tool(cx, engine, arg) : st;
@@ -78,7 +85,7 @@ static void report_of_group(void *arg, const char *text)
 /* A replica that has yet to get its data has nothing to check. One that has yet to found its group has a single server's files. */
 static Status check_further(Ctx *cx, ClusterNode *node, void *check)
 {
-    EngineOptions options = node->options.engine;
+    const EngineOptions options = options_for_tool(node);
     Engine *engine = NULL;
     bool has_log = false, has_data = false;
     TRY(entry_log_exists(node->vfs, cx->err, &has_log));
@@ -86,7 +93,6 @@ static Status check_further(Ctx *cx, ClusterNode *node, void *check)
         return with_engine(cx, node, check_engine, check);
     }
     TRY(vfs_exists(node->vfs, "data", cx->err, &has_data));
-    options.vfs = node->vfs;
     TRY(has_data ? engine_open(&options, cx->err, &engine) : ST_OK);
     const Status st = has_data ? check_engine(cx, engine, check) : ST_OK;
     engine_close(engine, true);

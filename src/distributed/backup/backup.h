@@ -91,7 +91,8 @@ int64_t group_archives_lag_us(Ctx *cx, Engine *e);
 
 /*
  * Prepares the restore of a further group's copy in `directory` to the same moment as home, and gives that copy the
- * archive's keyring. Call it once home has reached its recovery target. The caller frees out_restore->archive.
+ * archive's keyring. Call it once home has reached its recovery target, or with Restore.finds_only. The
+ * caller frees out_restore->archive.
  */
 STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const char *directory, Restore *out_restore);
 
@@ -99,13 +100,26 @@ STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const 
 Status restore_refuse_new_group(Error *err, GroupId group);
 
 /*
- * Waits until the partition manager has moved all shards into home and retired the other groups, in an engine that was
- * opened with EngineOptions.restore. *out_is_whole is false if that has stopped making progress; a server then goes on
+ * Starts the partition manager, and waits until it has moved all shards and databases into home and retired the other
+ * groups, in an engine that was opened with EngineOptions.restore. *out_is_whole is false if that has stopped making progress; a server then goes on
  * with it. Fails with 0A000 if a member is missing from the directory.
  */
 STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
 
 /* Lists the further groups that are members at the recovery target, for a home that was restored alone. */
 STATUS restore_further_members(Ctx *cx, Engine *e, GroupList *out_members);
+
+/* Finds the group that runs the database's sessions, by this engine's catalog. It is 0 for an unknown database. */
+STATUS restore_find_owner(Ctx *cx, Engine *e, const char *database, GroupId *out_owner);
+typedef Status RestoredDatabaseFn(void *arg, Ctx *cx, Engine *owner, const char *database);
+/* Calls `fn` for each database of a further group in which a table has a history. The name lives in cx->arena. */
+STATUS restore_each_database_with_history(Ctx *cx, Engine *home, RestoredDatabaseFn *fn, void *arg);
+/* Counts the databases that a further group owns. */
+STATUS restore_count_databases_away(Ctx *cx, Engine *home, uint32_t *out_count);
+/*
+ * Finds the engine in which a session can enter the database, which is `home` for an unknown one. All members must have
+ * been opened, and not gathered yet.
+ */
+STATUS restore_engine_of_database(Ctx *cx, Engine *home, const char *database, Engine **out_engine);
 
 #endif

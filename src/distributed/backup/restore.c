@@ -7,6 +7,7 @@
 #include "distributed/backup/backup_int.h"
 #include "distributed/commit/commit.h"
 #include "distributed/link/hooks.h"
+#include "distributed/move/partitioner.h"
 #include "storage/archive/upkeep.h"
 
 enum {
@@ -46,10 +47,14 @@ Status restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const 
         return ST_OK;
     }
     ASSERT(home->target == RESTORE_TO_TIME || home->target == RESTORE_BEFORE_XID);
-    r.target = RESTORE_TO_TIME;
-    r.wants_all = home->wants_all;
-    r.time_us = home->target == RESTORE_TO_TIME ? home->time_us : home->first_left_out.time_us;
-    r.before_ts = home->target == RESTORE_TO_TIME ? TS_NONE : home->first_left_out.ts;
+    if (home->finds_only) {
+        r = *home;
+    } else {
+        r.target = RESTORE_TO_TIME;
+        r.wants_all = home->wants_all;
+        r.time_us = home->target == RESTORE_TO_TIME ? home->time_us : home->first_left_out.time_us;
+        r.before_ts = home->target == RESTORE_TO_TIME ? home->before_ts : home->first_left_out.ts;
+    }
     TRY(archive_open_group(cx, home->archive, group, &r.archive));
     const Status st = take_keyring(cx, r.archive, directory);
     if (st != ST_OK) {
@@ -117,6 +122,7 @@ Status restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole)
 {
     GroupList members = {0};
     if (e->links != NULL) { /* it has opened all members */
+        TRY(partitioner_start(e, cx->err));
         return await_moves(cx, e, out_is_whole);
     }
     TRY(restore_further_members(cx, e, &members));

@@ -6,6 +6,7 @@
  *
  * It keeps C9 of the invariants in README.md.
  */
+#include "catalog/shard/database_owner.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 #include "distributed/commit/commit_int.h"
@@ -182,11 +183,23 @@ static Status match_gid(void *search, const PreparedInfo *p)
     return ST_OK;
 }
 
+/* A single server admits no client to a database of a further group, so a session of any database may ask. */
+static Status check_may_end(Session *s, GroupId group, const PreparedInfo *p)
+{
+    PreparedInfo asked = *p;
+    CatDatabaseOwner row;
+    TRY(catalog_database_owner(&s->cx, &s->view, p->database, &row));
+    if (s->engine->local_groups != NULL && row.owner == group) {
+        asked.database = s->view.database;
+    }
+    return two_phase_may_finish(s, &s->cx, &asked);
+}
+
 static Status end_in_group(Session *s, GroupId group, const PreparedInfo *p, bool commits)
 {
     const GroupList one = {1, {group}};
     const Str request = WORDS(COMMIT_FOR_CLIENT, p->id.v, commits, s->own->login.role);
-    TRY(two_phase_may_finish(s, &s->cx, p));
+    TRY(check_may_end(s, group, p));
     return commits ? commit_by_call(s, &one, request)
                    : remote_call(s, &one, CALL_COMMIT, CALL_OUTSIDE, request, NULL, NULL);
 }

@@ -35,6 +35,12 @@ STATUS local_groups_open(Ctx *cx, Engine *e);
  */
 void local_groups_close(Engine *e, bool checkpoint);
 
+/* Returns whether the engine is the home group of a restore that has opened further groups. */
+bool local_groups_are_restored(const Engine *e);
+
+/* Returns the engine of a running group of debug_groups, or NULL. It lasts until the group is retired. */
+Engine *local_groups_engine(Engine *e, uint32_t group);
+
 /* Returns the sum of the WAL end positions of all running groups of debug_groups, which must be in use. */
 uint64_t local_groups_log_bytes(Engine *e);
 

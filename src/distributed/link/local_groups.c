@@ -546,6 +546,22 @@ Status local_groups_open(Ctx *cx, Engine *e)
     return os_thread_start("groups", keep_groups, all, cx->err, &all->supervisor);
 }
 
+bool local_groups_are_restored(const Engine *e)
+{
+    return e->local_groups != NULL && e->local_groups->options.restore != NULL;
+}
+
+Engine *local_groups_engine(Engine *e, GroupId group)
+{
+    LocalGroups *all = e->local_groups;
+    ASSERT(all != NULL && group != 0);
+    mutex_lock(&all->mutex);
+    const LocalGroup *g = find_group(all, group);
+    Engine *engine = g != NULL && g->serves ? g->engine : NULL;
+    mutex_unlock(&all->mutex);
+    return engine;
+}
+
 uint64_t local_groups_log_bytes(Engine *e)
 {
     LocalGroups *all = e->local_groups;

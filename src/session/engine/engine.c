@@ -600,6 +600,8 @@ static Status new_catalog(Ctx *cx, Engine *e, const EngineOptions *o)
     catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
     if (o->links != NULL) {
         catalog_set_group(e->catalog, o->links->here);
+    } else if (o->group != 0) {
+        catalog_set_group(e->catalog, o->group);
     }
     if (e->cluster != NULL && e->cluster->kept_format != 0) {
         catalog_keep_format(e->catalog, e->cluster->kept_format);

@@ -49,6 +49,7 @@ typedef struct EngineOptions {
     Lsn recover_to;                      /* with entry_log: recovery ends here, at the end of a committed entry */
     const struct EngineCluster *cluster; /* with entry_log (session/replica/engine_cluster.h); may be NULL */
     const struct ShardLinks *links;      /* to the other groups (session/cluster/links.h); NULL: there can be none */
+    uint32_t group; /* for a tool that opens one group without `links`: its number; 0 = the home group */
 } EngineOptions;
 
 /* engine_open is in boot/boot.h. */

@@ -112,7 +112,7 @@ static Status refuse_unreached(Ctx *cx, const Search *search, int64_t complete_u
     const Restore *r = search->restore;
     const char *source = r->archive != NULL ? "archive" : "backup";
     const Status st = ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
-    if (r->target == RESTORE_TO_END) {
+    if (r->target == RESTORE_TO_END || r->finds_only) {
         return ST_OK;
     }
     if (r->target == RESTORE_TO_TIME) {
@@ -238,6 +238,10 @@ static Status find_target(Ctx *cx, Search *search)
     }
     TRY(search_on(cx, search, label->stop));
     TRY(check_clock(cx, search, label->stop_us));
+    if (search->met && r->finds_only) {
+        search->restore->first_left_out = (RestoreCommit){0};
+        return ST_OK;
+    }
     if (search->met) {
         return refuse_early(cx, label); /* B2 */
     }
@@ -314,6 +318,9 @@ Status restore_prepare(Ctx *cx, Store *s, Lsn *out_end)
                      .end = label.start};
     search.restore->complete_us = label.stop_us;
     TRY(find_target(cx, &search));
+    if (search.restore->finds_only) {
+        return ST_END;
+    }
     TRY(log_cut(cx, s, search.end, &tail)); /* B1 */
     if (lsn_lt(tail.end, search.end)) {
         return refuse_short_log(cx, &label, tail.end);

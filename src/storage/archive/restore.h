@@ -34,6 +34,11 @@ typedef struct Restore {
     Ts before_ts; /* if it is set, RESTORE_TO_TIME also ends before the first commit with this timestamp or a later one */
     Lsn lsn;
     TxnId xid;
+    /*
+     * With RESTORE_BEFORE_XID: store_open only searches the log, reads no page, and returns ST_END. first_left_out is
+     * zero unless the transaction commits after the backup.
+     */
+    bool finds_only;
     /* Is the record a commit, and when was it made? Storage does not know the records of transactions. */
     bool (*commit_time)(const WalRecord *record, int64_t *out_us);
     Ts (*commit_ts)(const WalRecord *record); /* of a commit; may be NULL */
