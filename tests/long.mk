@@ -136,6 +136,16 @@ service-soak: plugin deps-test ## three nodes on slow disks under pg-boss, with 
 	$(call build_slow_disk,$(BUILD))
 	exec tests/soak/service.py $(BUILD) --minutes $${SERVICE_MINUTES:-120} $(SOAK)
 
+.PHONY: growth-soak database-restores
+growth-soak: plugin deps-test deps-oracle ## fifteen databases while three nodes become five and three, with faults and restores, for GROWTH_MINUTES (60)
+	$(NINJA) -C $(BUILD) rustdb
+	tests/cluster/growth_soak.py $(BUILD)/rustdb --minutes $${GROWTH_MINUTES:-60}
+
+database-restores: configure-test plugin ## backups and restores of spread databases, at each stage of a move
+	$(NINJA) -C $(BUILD)-test rustdb
+	@$(call with_plugin,$(BUILD)-test)
+	/usr/bin/python3 tests/cluster/test_database_backups.py $(BUILD)-test/rustdb all
+
 cluster-soak: plugin deps-test ## lost packets, cut links, new addresses, sick disks and long reports under a pool, for CLUSTER_MINUTES (30): no lost commit, no stall
 	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
 	tests/cluster/soak.py $(BUILD)/rustdb --minutes $${CLUSTER_MINUTES:-30}

@@ -43,7 +43,8 @@ wheel-neighbours: ## as root: the wheel beside numpy, pyarrow, shapely and pypro
 # The lengths of the long runs, unless the environment has others. The variables without a value narrow a step.
 SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECONDS=60 REPLAY_SECONDS=60 CRASH_SECONDS=30 \
     KILL_ROUNDS=10 SUBSCRIBER_KILLS=20 RESTORES=10 DAMAGE_ROUNDS=30 MIX_ROUNDS=100 READER_SECONDS=120 HISTORY_ROUNDS=3 CLUSTER_MINUTES=2 \
-    FAILED_CALLS=10000 LIBRARY_CALLS=10000 CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100 \
+    FAILED_CALLS=10000 LIBRARY_CALLS=10000 CLUSTER_RUNS=500 SHARD_ROUNDS=5 SHARD_MINUTES=2 \
+    GROWTH_MINUTES=2 PAST_ROUNDS=5 PROJECTION_QUERIES=100 \
     FUZZERS= MODULES= TESTS= BENCH= OPTIMIZE= CONSOLE= CORPUS=
 given_or_short = '$(word 1,$(1))=$(or $($(word 1,$(1))),$(word 2,$(1)))'
 
@@ -51,7 +52,8 @@ RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings plugin bench-release optimize
     $(GEOS_STEPS) wheel-neighbours library-leaks \
     $(HOSTILE_STEPS) $(TSAN_STEPS) fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
-    test-via-follower test-placed cluster-sim cluster-soak cluster-plants $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \
+    test-via-follower test-placed cluster-sim cluster-soak growth-soak database-restores cluster-plants \
+    $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \
     shard-plants metrics-week corpus coverage litmus $(if $(filter x86_64,$(MACHINE)),$(ARM64_STEPS))
 
 .PHONY: optimized-tests
