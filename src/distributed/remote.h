@@ -33,14 +33,14 @@ typedef enum CallKind {
     CALL_SEED = 11,     /* the catalog, for a group that is forming */
     CALL_MOVE = 12,     /* rows of shards that move */
     CALL_BACKUP = 13,
-    CALL_STATISTICS = 14, /* sizes of tables and databases */
-    CALL_ACTIVITY = 15,   /* sessions, locks and signals; from format 4 on */
-    CALL_HOME = 16,       /* advisory locks and notifications; likewise */
-    CALL_ROUTINE = 17,    /* a whole call of a procedure or function; likewise */
-    CALL_SAMPLE = 18,     /* rows for ANALYZE, and its results; likewise */
-    CALL_EVENTS = 20,     /* changes for home's event store; likewise */
-    CALL_FOLLOWER = 21,   /* locks and positions for a reader on a follower; likewise */
-    CALL_DATABASES = 22,  /* owners of databases, their loads, and ranges of OIDs; from format 7 on */
+    CALL_STATISTICS = 14,    /* sizes of tables and databases */
+    CALL_ACTIVITY = 15,      /* sessions, locks and signals; from format 4 on */
+    CALL_HOME = 16,          /* advisory locks and notifications; likewise */
+    CALL_ROUTINE = 17,       /* a whole call of a procedure or function; likewise */
+    CALL_SAMPLE = 18,        /* rows for ANALYZE, and its results; likewise */
+    CALL_EVENTS = 20,        /* changes for home's event store; likewise */
+    CALL_FOLLOWER = 21,      /* locks and positions for a reader on a follower; likewise */
+    CALL_DATABASES = 22,     /* owners of databases, their loads, and ranges of OIDs; from format 7 on */
     CALL_DATABASE_MOVE = 23, /* the copy of a database that moves; likewise */
     CALL_CLUSTER_WIDE = 24,  /* what a placed database needs of the whole cluster; likewise */
     CALL_KINDS

@@ -261,7 +261,8 @@ Status choose_open_database(void *out_database, Ctx *cx, CatView *v)
         const bool is_better = *chosen == OID_TEMPLATE1 && (database < OID_FIRST_NORMAL || !may_be_placed);
         CatDatabaseOwner placed;
         TRY(catalog_database_owner(cx, v, database, &placed));
-        if (row->values[pg_database_datallowconn].u8 != 0 && placed.owner == OWNER_NONE && (*chosen == 0 || is_better)) {
+        if (row->values[pg_database_datallowconn].u8 != 0 && placed.owner == OWNER_NONE &&
+            (*chosen == 0 || is_better)) {
             *chosen = database;
         }
     }

@@ -101,7 +101,8 @@ static bool keeps_sessions(const Groups *g, const Roster *roster)
         is_asked |= job->state == JOB_RUNNING && (job->kind == JOB_DRAIN || job->kind == JOB_REMOVE) &&
                     job->started_us <= due_us;
     }
-    return !is_asked && !g->has_placed_databases && atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
+    return !is_asked && !g->has_placed_databases &&
+           atomic_load(&g->active_format) >= feature_format(FEATURE_VACATING) &&
            server_setting(cluster_node_settings(g->home), SETTING_cluster_keep_sessions).i != 0;
 }
 

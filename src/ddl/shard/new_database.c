@@ -78,8 +78,9 @@ Status ddl_require_common_database(Ddl *d)
     if (!catalog_view_is_placed(d->v)) { /* Only a single server does not look at the row. */
         return catalog_put_database_owner(d->cx, d->v, &(CatDatabaseOwner){.database = row.database});
     }
-    return placement_refuse(d->cx,
-                            "Turn cluster_spread_databases off, move the database to group 1 with rustdb_move_database, "
-                            "and call rustdb_cluster_wait().",
-                            "a database that belongs to one group cannot have distributed or reference tables");
+    return placement_refuse(
+        d->cx,
+        "Turn cluster_spread_databases off, move the database to group 1 with rustdb_move_database, "
+        "and call rustdb_cluster_wait().",
+        "a database that belongs to one group cannot have distributed or reference tables");
 }

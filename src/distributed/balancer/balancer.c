@@ -17,7 +17,7 @@ enum {
     RESURVEY_US = 5 * 1000 * 1000,     /* while a database cannot leave a group that must go */
     REORDER_US = 60 * 1000 * 1000,     /* after the move of such a database has failed or was cancelled */
     SETBACKS_MAX = 5,
-    QUEUED_MOVES_MAX = 4,              /* Moves take turns, so one that is delayed does not hold up the others. */
+    QUEUED_MOVES_MAX = 4, /* Moves take turns, so one that is delayed does not hold up the others. */
 };
 
 typedef struct Surveyed {
@@ -269,7 +269,8 @@ Status balancer_step(Ctx *cx, Engine *e, Balancer *b, const ShardLayout *layout,
         b->job = 0;
         return ST_OK;
     }
-    if (b->job != job->id || b->active.n != active.n || memcmp(b->active.v, active.v, active.n * sizeof *active.v) != 0) {
+    if (b->job != job->id || b->active.n != active.n ||
+        memcmp(b->active.v, active.v, active.n * sizeof *active.v) != 0) {
         begin_round(b, job->id, &active);
     }
     if (!may_have_work(b, layout)) {

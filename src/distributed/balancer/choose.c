@@ -13,7 +13,8 @@ static Status describe(Session *s, Oid database, PlanDatabase *out)
     Partitioner *partitioner = s->engine->partitioner;
     CatDatabaseOwner row;
     TRY(catalog_database_owner(&s->cx, &s->view, database, &row));
-    *out = (PlanDatabase){.database = database, .group = MAX(row.owner, GROUP_HOME), .is_placed = row.owner != OWNER_NONE};
+    *out =
+        (PlanDatabase){.database = database, .group = MAX(row.owner, GROUP_HOME), .is_placed = row.owner != OWNER_NONE};
     if (partitioner != NULL) {
         (void)loads_get(&partitioner->balancer.loads, database, &out->load);
     }

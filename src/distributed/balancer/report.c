@@ -178,9 +178,9 @@ static Status ask_group(Ctx *cx, Engine *e, GroupId group, ReportScope scope, St
     StrBuf request;
     strbuf_init(&request, cx->budget);
     databases_put_request(&(DatabasesRequest){.op = DATABASES_REPORT, .arguments = {&argument, 1}}, &request);
-    const Status st = request.failed
-                          ? ctx_nomem(cx, request.len)
-                          : remote_ask(cx, e, group, 0, CALL_DATABASES, strbuf_str(&request), LEADER_PATIENCE_US, answer);
+    const Status st =
+        request.failed ? ctx_nomem(cx, request.len)
+                       : remote_ask(cx, e, group, 0, CALL_DATABASES, strbuf_str(&request), LEADER_PATIENCE_US, answer);
     strbuf_done(&request);
     return st;
 }
@@ -211,7 +211,8 @@ static Status collect_from(Ctx *cx, Engine *e, GroupId group, ReportScope scope,
 
 Status reports_collect(Ctx *cx, Engine *e, ReportScope scope, DatabaseReports *out_reports)
 {
-    Listing l = {.arena = cx->arena, .lists_groups = e->links != NULL && feature_is_active(e->catalog, FEATURE_PLACED_DATABASES)};
+    Listing l = {.arena = cx->arena,
+                 .lists_groups = e->links != NULL && feature_is_active(e->catalog, FEATURE_PLACED_DATABASES)};
     TRY(engine_transact(cx, e, list_databases, &l, NULL));
     for (uint32_t i = 0; i < l.groups.n; i++) {
         TRY(collect_from(cx, e, l.groups.v[i], scope, &l.reports));

@@ -201,7 +201,8 @@ static Status fail_job(void *failure, Ctx *cx, Roster *r)
 {
     const Failure *f = failure;
     (void)cx;
-    roster_end_job(own_job(f->partitioner, r), f->state, os_wall_us(), "%s%s", f->state == JOB_CANCELLED ? "given up: " : "",
+    roster_end_job(own_job(f->partitioner, r), f->state, os_wall_us(), "%s%s",
+                   f->state == JOB_CANCELLED ? "given up: " : "",
                    f->cause.message != NULL ? f->cause.message : "unknown error");
     return ST_OK;
 }

@@ -23,7 +23,7 @@ enum {
     REST_BYTES = 256 * 1024,   /* of a batch of those */
     CAUGHT_UP_US = 50 * 1000,  /* a round of changes that takes no longer leaves few */
     CATCH_UP_ROUNDS = 16,
-    MARK_ATTEMPTS = 8, /* after which other tasks get their turn, since no work is lost yet */
+    MARK_ATTEMPTS = 8,    /* after which other tasks get their turn, since no work is lost yet */
     SWITCH_ATTEMPTS = 64, /* likewise, if they have also taken as long as the copy that is then lost */
     REPORT_US = 250 * 1000,
 };

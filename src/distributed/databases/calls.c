@@ -36,7 +36,8 @@ Status databases_serve(Session *s, Str request, StrBuf *answer)
     TRY(wire_check(&s->cx, &r, !is_about_one || (database >= OID_FIRST_NORMAL && database != s->view.database)));
     TRY(wire_check(&s->cx, &r, OPS[op].flags == CALL_OUTSIDE || s->txn != NULL));
     if (!feature_is_active(s->engine->catalog, FEATURE_PLACED_DATABASES)) { /* The home group is upgraded first. */
-        return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "group %u is not yet upgraded", session_group(s));
+        return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "group %u is not yet upgraded",
+                       session_group(s));
     }
     return OPS[op].serve(s, database, &r, answer);
 }
@@ -73,8 +74,9 @@ static Status call_all(Session *s, const GroupList *groups, unsigned flags, cons
     if (is_here) {
         TRY(call_here(s, strbuf_str(request), take, arg));
     }
-    return groups->n > (is_here ? 1U : 0U) ? remote_call(s, groups, CALL_DATABASES, flags, strbuf_str(request), take, arg)
-                                           : ST_OK;
+    return groups->n > (is_here ? 1U : 0U)
+               ? remote_call(s, groups, CALL_DATABASES, flags, strbuf_str(request), take, arg)
+               : ST_OK;
 }
 
 Status databases_call(Session *s, const GroupList *groups, const DatabasesRequest *request, CallAnswer *take, void *arg)

@@ -12,17 +12,17 @@
 /* The numbers are sent. "a -> b" names the arguments after the database, and the answer. Each has a row in calls.c. */
 typedef enum DatabasesOp {
     /* In the session's transaction: */
-    DATABASES_HOLD = 1,      /* microseconds 8 -> whether it is held 1 */
-    DATABASES_PUT_OWNER = 2, /* owner 4, group of the copy 4 -> */
-    DATABASES_DROP_COPY = 3, /* -> */
-    DATABASES_LIST = 4,      /* -> the listing of a new, empty copy (catalog/shard/seed/seed.h) */
-    DATABASES_FILL = 5,      /* the changes that make that copy equal to home's catalog -> */
+    DATABASES_HOLD = 1,       /* microseconds 8 -> whether it is held 1 */
+    DATABASES_PUT_OWNER = 2,  /* owner 4, group of the copy 4 -> */
+    DATABASES_DROP_COPY = 3,  /* -> */
+    DATABASES_LIST = 4,       /* -> the listing of a new, empty copy (catalog/shard/seed/seed.h) */
+    DATABASES_FILL = 5,       /* the changes that make that copy equal to home's catalog -> */
     DATABASES_HAS_AUTHOR = 6, /* a role's name -> whether a label in some database names it 1 */
     /* Outside of it: */
     DATABASES_OUTWAIT = 7,   /* microseconds 8 -> whether the transactions have ended 1 */
     DATABASES_EVICT = 8,     /* -> */
     DATABASES_LEND_OIDS = 9, /* -> the first count 8, txn_now 8 */
-    DATABASES_REPORT = 10,    /* see balancer/report.c */
+    DATABASES_REPORT = 10,   /* see balancer/report.c */
     DATABASES_OPS
 } DatabasesOp;
 
@@ -45,6 +45,7 @@ typedef struct DatabasesRequest {
 void databases_put_request(const DatabasesRequest *request, StrBuf *out);
 
 /* Runs the request in the session's own group first, if that is listed, and then in all others at once. */
-STATUS databases_call(Session *s, const GroupList *groups, const DatabasesRequest *request, CallAnswer *take, void *arg);
+STATUS databases_call(Session *s, const GroupList *groups, const DatabasesRequest *request, CallAnswer *take,
+                      void *arg);
 
 #endif

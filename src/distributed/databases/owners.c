@@ -18,7 +18,8 @@ static Status keep_database(Session *s, Oid database)
     CatObject object;
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ACCESS_SHARE, LOCK_WAIT, DROP_WAIT_US));
     TRY(catalog_object(&s->cx, &s->view, CAT_DATABASE, database, &object));
-    return object.oid != 0 ? ST_OK : err_set(&s->error, ST_INVALID_CATALOG_NAME, "database %u has been dropped", database);
+    return object.oid != 0 ? ST_OK
+                           : err_set(&s->error, ST_INVALID_CATALOG_NAME, "database %u has been dropped", database);
 }
 
 Status databases_serve_put_owner(Session *s, Oid database, WireReader *r, StrBuf *answer)

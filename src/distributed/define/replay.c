@@ -99,7 +99,8 @@ static Status run_and_record(Session *s, Replay *replay, StrBuf *answer)
 static bool is_well_formed(const Session *s, const DefineHeader *header)
 {
     const bool is_known = header->kind >= DEFINE_TEXT && header->kind <= DEFINE_RECORD_STEP;
-    const bool needs_no_database = is_text(header) || (header->kind != DEFINE_LOCK && header->step == SHARED_STEP_STAND_IN);
+    const bool needs_no_database =
+        is_text(header) || (header->kind != DEFINE_LOCK && header->step == SHARED_STEP_STAND_IN);
     return is_known && (s->view.database != 0 || needs_no_database);
 }
 

@@ -8,10 +8,10 @@
 
 /* The numbers are sent. */
 typedef enum DefineKind {
-    DEFINE_TEXT = 1, /* the body is one statement */
-    DEFINE_STEP = 2, /* the body is the step's arguments, each a u32 */
-    DEFINE_LOCK = 3, /* the body is a DefineLock */
-    DEFINE_RECORD = 4, /* the body is one statement, which the group runs without a tape (shared_objects.h) */
+    DEFINE_TEXT = 1,        /* the body is one statement */
+    DEFINE_STEP = 2,        /* the body is the step's arguments, each a u32 */
+    DEFINE_LOCK = 3,        /* the body is a DefineLock */
+    DEFINE_RECORD = 4,      /* the body is one statement, which the group runs without a tape (shared_objects.h) */
     DEFINE_RECORD_STEP = 5, /* likewise for a step */
 } DefineKind;
 

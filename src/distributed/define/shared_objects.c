@@ -144,7 +144,8 @@ static Status run_after_home(SharedDefinition *d, Str choices)
 {
     Session *s = d->session;
     TRY(txn_await_definitions(&s->cx, s->engine->txns));
-    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, choices) : run_recording(s, d->run, d->arg, NULL);
+    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, choices)
+                                      : run_recording(s, d->run, d->arg, NULL);
 }
 
 static Status run_everywhere(SharedDefinition *d)
@@ -172,7 +173,8 @@ static Status run_with_record(SharedDefinition *d)
     return st;
 }
 
-Status definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg)
+Status definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run,
+                             void *arg)
 {
     if (must_stand_alone(tree)) { /* A participant cannot tell. */
         TRY(session_prevent_block(s, name));
@@ -185,7 +187,8 @@ Status definition_run_shared(Session *s, const char *name, const AstNode *tree, 
 static Status run_step_here(Session *s, void *definition)
 {
     const SharedDefinition *d = definition;
-    return s->engine->ddl->run_step(s, d->step, (const uint32_t *)d->body.p, (uint32_t)(d->body.len / sizeof(uint32_t)));
+    return s->engine->ddl->run_step(s, d->step, (const uint32_t *)d->body.p,
+                                    (uint32_t)(d->body.len / sizeof(uint32_t)));
 }
 
 static Status define_by_step(Session *s, void *definition)

@@ -22,7 +22,8 @@ DefinitionScope definition_scope(const AstNode *tree);
 typedef Status DefinitionWork(Session *s, void *arg);
 
 /* Runs a statement whose scope is not DEFINES_IN_DATABASE: here by `run`, and in the other members by its text. */
-STATUS definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run, void *arg);
+STATUS definition_run_shared(Session *s, const char *name, const AstNode *tree, Str text, DefinitionWork *run,
+                             void *arg);
 
 /*
  * The step that creates a stand-in for a role (ddl/role/stand_in.h). Whether one is needed depends on the code in single

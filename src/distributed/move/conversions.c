@@ -25,7 +25,8 @@ PartitionTask conversions_next(Partitioner *p, const ShardLayout *layout)
     Conversions *c = &p->conversions;
     const PartitionTask task = policy_convert(layout, c->last_database);
     if (task.kind == TASK_NONE && c->last_database != 0) { /* The round is over. */
-        c->patience_us = c->has_failed ? MIN(2 * MAX(c->patience_us, (int64_t)PATIENCE_US_MIN), (int64_t)PATIENCE_US_MAX) : 0;
+        c->patience_us =
+            c->has_failed ? MIN(2 * MAX(c->patience_us, (int64_t)PATIENCE_US_MIN), (int64_t)PATIENCE_US_MAX) : 0;
         c->rests_until_us = c->has_failed ? os_monotonic_us() + REST_US : 0;
         c->last_database = 0;
         c->has_failed = false;
@@ -41,7 +42,8 @@ Status conversions_run(Partitioner *p, const PartitionTask *task)
     p->conversions.last_database = row->database;
     const Status st = partitioner_in_session(p, 0, convert, task);
     if (st == ST_OK) {
-        partitioner_record(p, object, row->owner == OWNER_NONE ? "belongs to group 1" : "has its catalog in all groups");
+        partitioner_record(p, object,
+                           row->owner == OWNER_NONE ? "belongs to group 1" : "has its catalog in all groups");
         return ST_OK;
     }
     if (p->conversions.patience_us == 0 && atomic_load(&p->intr) == 0) {

@@ -80,7 +80,8 @@ static uint32_t groups_wanted(const ShardLayout *layout, uint32_t n_nodes)
 
 bool policy_has_groups(const ShardLayout *layout, uint32_t n_nodes)
 {
-    return groups_in(layout, GROUP_ACTIVE).n == groups_wanted(layout, n_nodes) && groups_in(layout, GROUP_FORMING).n == 0;
+    return groups_in(layout, GROUP_ACTIVE).n == groups_wanted(layout, n_nodes) &&
+           groups_in(layout, GROUP_FORMING).n == 0;
 }
 
 bool policy_groups_differ(const ShardLayout *layout, uint32_t n_nodes)

@@ -26,7 +26,8 @@ uint64_t node_share_of(const NodeShare *share, const Engine *e, uint64_t bytes)
         return bytes;
     }
     const uint32_t own = atomic_load(&share->is_busy) ? 1 + EXTRA_WEIGHT : 1;
-    const uint32_t all = atomic_load(e->cluster->engine_count) + EXTRA_WEIGHT * atomic_load(e->cluster->busy_engine_count);
+    const uint32_t all =
+        atomic_load(e->cluster->engine_count) + EXTRA_WEIGHT * atomic_load(e->cluster->busy_engine_count);
     return bytes / MAX(all, own) * own;
 }
 

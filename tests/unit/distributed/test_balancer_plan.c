@@ -30,7 +30,8 @@ static void set_groups(World *w, uint32_t n_groups)
 static PlanDatabase *add(World *w, GroupId group, double load)
 {
     const uint32_t at = w->in.n_databases++;
-    w->databases[at] = (PlanDatabase){.database = at, .group = group, .is_placed = true, .may_move = true, .load = load};
+    w->databases[at] =
+        (PlanDatabase){.database = at, .group = group, .is_placed = true, .may_move = true, .load = load};
     return &w->databases[at];
 }
 
