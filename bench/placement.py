@@ -29,12 +29,13 @@ class Setup:
     """A cluster, and how its clients connect."""
     nodes: list[Node]
     route: str
-    costs: list[list[float]] = dataclasses.field(default_factory=list)  # by turn and node: microseconds for a transaction
+    costs: list[list[float]] = dataclasses.field(default_factory=list)  # by turn and node, for a transaction
 
     def connection_string(self, database: str) -> str:
         hosts, ports = ",".join(n.host for n in self.nodes), ",".join(str(n.port) for n in self.nodes)
         finds_leader = "target_session_attrs=primary" if self.route == "direct" else ""
-        return f"host={hosts} port={ports} user=postgres dbname={database} options=-ccluster_route={self.route} {finds_leader}"
+        return (f"host={hosts} port={ports} user=postgres dbname={database} options=-ccluster_route={self.route} "
+                f"{finds_leader}")
 
     def run(self) -> float:
         """Runs TPC-B at a fixed rate in all databases. Returns the busiest node's microseconds for a transaction."""
@@ -62,7 +63,9 @@ def filled_cluster(build: pathlib.Path, size: int, **settings: str) -> Iterator[
     """The first node leads the home group."""
     with contextlib.ExitStack() as stack:
         first = stack.enter_context(Node(build, **SETTINGS, **settings))
-        nodes = [first, *(stack.enter_context(Node(build, **SETTINGS, **settings).invited_by(first)) for _ in range(size - 1))]
+        nodes = [first]
+        for _ in range(size - 1):
+            nodes.append(stack.enter_context(Node(build, **SETTINGS, **settings).invited_by(first)))
         if settings:
             leaders = "select count(distinct node) from rustdb_replicas where role = 'leader'"
             wait_until(lambda: value(first, leaders) == str(size), "a group on each node")
@@ -79,8 +82,7 @@ def compare(base: Setup, setups: list[tuple[str, Setup, float | None]]) -> Itera
     of_base, *costs = medians([base.run, *(setup.run for _, setup, _ in setups)], TURNS)
     for (work, setup, most), cost in zip(setups, costs):
         yield Figure(work, f"{cost / of_base:.2f} x ({cost:.0f} and {of_base:.0f} us; {setup.describe()})",
-                     f"at most {most} x" if most else "", most is None or cost <= most * of_base,
-                     "A busy node leads one group and follows others. Each group has its own log, with fewer commits in a flush.")
+                     f"at most {most} x" if most else "", most is None or cost <= most * of_base)
 
 
 def busiest_node(build: pathlib.Path) -> Iterator[Figure]:
@@ -97,7 +99,7 @@ def busiest_node(build: pathlib.Path) -> Iterator[Figure]:
 
 if __name__ == "__main__":
     main([busiest_node], "Spread databases", "placement",
-         f"All nodes share them too, and one disk, so these figures say nothing about throughput. Each of {len(DATABASES)} databases "
-         f"runs TPC-B at {RATE} transactions per second.\nA result is the busiest node's CPU time for a transaction, over that of "
-         "the leader of three nodes of the last release.\nIn parentheses: both medians, the range of the turns, and the sum "
-         "over all nodes.")
+         "All nodes share them too, and one disk, so these figures say nothing about throughput.\n"
+         f"Each of {len(DATABASES)} databases runs TPC-B at {RATE} transactions per second. A result is the busiest\n"
+         "node's CPU time for a transaction, over that of the leader of three nodes of the last release.\n"
+         "In parentheses: both medians, the range of the turns, and the sum over all nodes.")

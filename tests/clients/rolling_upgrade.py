@@ -647,8 +647,8 @@ def databases_spread_after_the_upgrade():
 
     def create(name):
         cluster.leader().rows(f"CREATE DATABASE {name}")
-        for sql in ("CREATE TABLE t (id serial PRIMARY KEY, v text)", "INSERT INTO t (v) SELECT generate_series(1, 9999)",
-                    "VACUUM FREEZE t"):
+        for sql in ("CREATE TABLE t (id serial PRIMARY KEY, v text)",
+                    "INSERT INTO t (v) SELECT generate_series(1, 9999)", "VACUUM FREEZE t"):
             cluster.leader().rows(sql, database=name)
         return cluster.leader().rows(digest, database=name)
     with Cluster(OLD, *OPTIONS, size=1) as cluster:

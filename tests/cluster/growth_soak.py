@@ -91,10 +91,11 @@ def shrink(soak):
 
 
 def check_spread(soak):
-    counts = soak.ask("SELECT node, count(*) FROM rustdb_databases WHERE name ~ 'tenant' GROUP BY node ORDER BY node")
-    say("databases by node: " + ", ".join(f"{node}: {count}" for node, count in counts))
-    assert sum(int(count) for _, count in counts) == len(soak.tenants)
-    assert {int(node) for node, _ in counts} == {node.node_id() for node in soak.members}
+    counts = soak.ask("""SELECT node, count(*), round(sum(load)::numeric, 2) FROM rustdb_databases WHERE name ~ 'tenant'
+                         GROUP BY node ORDER BY node""")
+    say("databases and load by node: " + ", ".join(f"{node}: {count} ({load})" for node, count, load in counts))
+    assert sum(int(count) for _, count, _ in counts) == len(soak.tenants)
+    assert {int(node) for node, _, _ in counts} == {node.node_id() for node in soak.members}
 
 
 def move_one(soak):

@@ -1,4 +1,4 @@
-"""The balancer: databases follow the nodes that join and leave, by their loads, and rustdb_databases shows where they are.
+"""The balancer: databases follow the nodes that join and leave, and rustdb_databases shows where they are.
 
     tests/cluster/test_cluster_balancer.py PROGRAM [all]
 
@@ -151,6 +151,6 @@ def databases_follow_the_nodes():
             assert cluster.leader().rows("SELECT count(*) FROM t", database=name) == [(str(done[name]),)]
 
 
+SLOW_CASES = a_database_that_keeps_running_ddl_is_left_where_it_is, databases_follow_the_nodes
 tap.run(a_single_server_lists_its_databases, existing_databases_spread_and_then_stay,
-        work_counts_as_load_and_waiting_does_not,
-        *[a_database_that_keeps_running_ddl_is_left_where_it_is, databases_follow_the_nodes] * (sys.argv[2:] == ["all"]))
+        work_counts_as_load_and_waiting_does_not, *(SLOW_CASES if sys.argv[2:] == ["all"] else ()))

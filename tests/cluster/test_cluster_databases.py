@@ -75,7 +75,8 @@ def roles_are_defined_from_any_group():
                         ALTER ROLE {name}_owner SET search_path = here, public; COMMENT ON ROLE {name}_owner IS 'first';
                         ALTER ROLE {name}_owner SET default_text_search_config = 'simple';
                         ALTER DATABASE {name} SET work_mem = '3MB'; COMMENT ON DATABASE {name} IS 'mine';
-                        GRANT CREATE ON DATABASE {name} TO {name}_owner; GRANT SET ON PARAMETER log_statement TO {name}_owner;
+                        GRANT CREATE ON DATABASE {name} TO {name}_owner;
+                        GRANT SET ON PARAMETER log_statement TO {name}_owner;
                         ALTER ROLE {name}_user RENAME TO {name}_member; COMMIT""")
             c.query("BEGIN; CREATE ROLE never; ROLLBACK")
             fails(c, f"CREATE ROLE {name}_owner", "42710")
@@ -114,7 +115,8 @@ def code_keeps_its_author_when_the_role_goes():
     cluster.leader().rows("CREATE USER ann IN ROLE pg_administrator")
     for owner, dropper in ("a", "a"), ("a", "b"), ("a", "postgres"), ("c", "b"):
         with session(owner) as c, session(dropper) as d:
-            c.query(f"""CREATE ROLE writer; CREATE FUNCTION by_{dropper}() RETURNS name SECURITY DEFINER RETURN current_user;
+            c.query(f"""CREATE ROLE writer;
+                        CREATE FUNCTION by_{dropper}() RETURNS name SECURITY DEFINER RETURN current_user;
                         ALTER FUNCTION by_{dropper} OWNER TO writer; REASSIGN OWNED BY writer TO postgres""")
             if owner == dropper:
                 c.query("GRANT CONNECT ON DATABASE a TO writer; DROP OWNED BY writer")
@@ -133,7 +135,8 @@ def pg_database_can_be_updated():
 
 
 def the_same_role_from_two_groups_does_not_deadlock():
-    with session("a") as a, session("b") as b, session("c") as observer, concurrent.futures.ThreadPoolExecutor() as pool:
+    with (session("a") as a, session("b") as b, session("c") as observer,
+          concurrent.futures.ThreadPoolExecutor() as pool):
         a.query("BEGIN; CREATE ROLE twice")
         second = start_blocked(pool, b, "CREATE ROLE twice", observer)
         a.query("COMMIT")
@@ -167,7 +170,8 @@ def databases_are_copied_renamed_and_dropped_from_any_group():
 def all_definitions_of_shared_objects_work_outside_home():
     with session("b") as c:
         for statement in """CREATE GROUP team; CREATE USER u VALID UNTIL 'infinity' CONNECTION LIMIT 3 ADMIN team
-                ALTER GROUP team ADD USER c_owner; ALTER GROUP team DROP USER c_owner; GRANT u TO c_member WITH ADMIN OPTION
+                ALTER GROUP team ADD USER c_owner; ALTER GROUP team DROP USER c_owner
+                GRANT u TO c_member WITH ADMIN OPTION
                 REVOKE ADMIN OPTION FOR u FROM c_member; REVOKE u FROM c_member; ALTER ROLE ALL SET work_mem = '5MB'
                 ALTER ROLE ALL RESET ALL; ALTER ROLE u IN DATABASE a SET temp_tablespaces = far
                 ALTER ROLE u SET search_path FROM CURRENT; ALTER ROLE u SET role = team; ALTER ROLE u SET my.own = 1
@@ -177,7 +181,8 @@ def all_definitions_of_shared_objects_work_outside_home():
                 ALTER TABLE ALL IN TABLESPACE near SET TABLESPACE pg_default
                 CREATE DATABASE more OWNER u TABLESPACE near CONNECTION LIMIT 2 IS_TEMPLATE true
                 ALTER DATABASE more SET TABLESPACE pg_default
-                ALTER DATABASE more IS_TEMPLATE false ALLOW_CONNECTIONS false; ALTER DATABASE more REFRESH COLLATION VERSION
+                ALTER DATABASE more IS_TEMPLATE false ALLOW_CONNECTIONS false
+                ALTER DATABASE more REFRESH COLLATION VERSION
                 ALTER DATABASE more SET default_tablespace = near; ALTER DATABASE more RESET ALL
                 REVOKE CONNECT ON DATABASE more, b FROM PUBLIC; GRANT CONNECT ON DATABASE b TO PUBLIC
                 ALTER DEFAULT PRIVILEGES FOR ROLE u GRANT SELECT ON TABLES TO team; CREATE SCHEMA AUTHORIZATION u
@@ -229,7 +234,8 @@ def the_setting_turns_the_databases_of_home_into_common_ones_and_back():
         for _ in range(2):
             spread("off")
             c.query("ALTER TABLE kept ADD more int; ALTER TABLE kept DROP more")
-            c.query("CREATE TABLE wide (k int) WITH (distributed_by = k); INSERT INTO wide SELECT generate_series(1, 99)")
+            c.query("CREATE TABLE wide (k int) WITH (distributed_by = k)")
+            c.query("INSERT INTO wide SELECT generate_series(1, 99)")
             expect(c, "SELECT count(*), (SELECT count(DISTINCT group_id) FROM rustdb_shards) FROM wide", "99|3")
             spread("on")
             c.query("DROP TABLE wide")

@@ -9,7 +9,7 @@ SPREAD = "--set", "cluster_spread_databases=on"
 
 
 def create_databases(server, *names):
-    """Creates the databases through this server. In a new cluster of three groups they go to the groups 2, 3, 1, 2, ..."""
+    """In a new cluster of three groups, the databases go to the groups 2, 3, 1, 2, ..."""
     with contextlib.closing(server.connect()) as connection:
         for name in names:
             connection.query(f"CREATE DATABASE {name}")

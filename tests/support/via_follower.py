@@ -26,7 +26,8 @@ def suite_server(program: str, *options: str) -> Iterator[Server]:
         return
     if how == "placed":
         with spread_cluster(program, *PATIENT, *options) as cluster:
-            [(leader,)] = cluster.leader().rows("SELECT node FROM rustdb_replicas WHERE group_id = 2 AND role = 'leader'")
+            query = "SELECT node FROM rustdb_replicas WHERE group_id = 2 AND role = 'leader'"
+            [(leader,)] = cluster.leader().rows(query)
             yield next(node for node in cluster.followers() if node.node_id() != int(leader))
         return
     offload = ("--set", "cluster_offload_cost=0") if how == "offload" else ()

@@ -13,9 +13,9 @@
 
 enum {
     SAMPLE_US = 10 * 1000 * 1000,
-    OBSERVED_US_MIN = 2 * 1000 * 1000, /* before a new leader of the home group trusts its loads */
-    RESURVEY_US = 5 * 1000 * 1000,     /* while a database cannot leave a group that must go */
-    REORDER_US = 60 * 1000 * 1000,     /* after the move of such a database has failed or was cancelled */
+    OBSERVED_US_MIN = SAMPLE_US,   /* before a new leader of the home group trusts its loads */
+    RESURVEY_US = 5 * 1000 * 1000, /* while a database cannot leave a group that must go */
+    REORDER_US = 60 * 1000 * 1000, /* after the move of such a database has failed or was cancelled */
     SETBACKS_MAX = 5,
     QUEUED_MOVES_MAX = 4, /* Moves take turns, so one that is delayed does not hold up the others. */
 };
