@@ -143,6 +143,21 @@ def the_same_role_from_two_groups_does_not_deadlock():
         assert isinstance(second.exception(), PgError) and second.exception().sqlstate in ("23505", "42710")
 
 
+def a_role_that_appears_during_a_statement_stays_in_all_groups():
+    """The home group skips the role `late` and then waits for `early`. The other groups would find both."""
+    for name in "b", "c", "postgres":
+        with session("a") as a, session(name) as c, session("postgres") as observer, \
+                concurrent.futures.ThreadPoolExecutor() as pool:
+            a.query("CREATE ROLE early")
+            a.query("BEGIN; CREATE ROLE late; GRANT early TO late; REVOKE early FROM late")
+            dropping = start_blocked(pool, c, "DROP ROLE IF EXISTS late, early", observer)
+            a.query("COMMIT")
+            failure = dropping.exception()
+            assert len(in_each_group("SELECT rolname FROM pg_roles ORDER BY 1")) == 1
+            assert failure is None or failure.sqlstate == "40001"
+            a.query("DROP ROLE IF EXISTS late, early")
+
+
 def databases_are_copied_renamed_and_dropped_from_any_group():
     with session("a") as a, session("b") as b:
         a.query("CREATE TEMP TABLE mine (k int)")
@@ -250,7 +265,9 @@ with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
     tap.run(new_databases_go_to_different_nodes, a_database_has_all_of_a_single_server, no_oid_is_given_in_two_groups,
             roles_are_defined_from_any_group, a_role_is_dropped_only_when_no_group_needs_it,
             code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
-            the_same_role_from_two_groups_does_not_deadlock, databases_are_copied_renamed_and_dropped_from_any_group,
+            the_same_role_from_two_groups_does_not_deadlock,
+            a_role_that_appears_during_a_statement_stays_in_all_groups,
+            databases_are_copied_renamed_and_dropped_from_any_group,
             all_definitions_of_shared_objects_work_outside_home, sessions_follow_the_leader_of_their_group,
             the_setting_turns_the_databases_of_home_into_common_ones_and_back,
             a_busy_replica_gets_more_of_its_nodes_memory)

@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/whole.h"
+#include "catalog/upgrade/features.h"
 
 /* ---- choices ---- */
 
@@ -209,8 +210,26 @@ Status tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row
     return tape_note_row_in(cx, v, v->oid_tape, table, row, how);
 }
 
+/*
+ * A statement takes no lock on what it finds missing or already as wanted. If another transaction changes that before a
+ * member runs the statement, the member writes other rows than the home group, and the digest shows it.
+ */
+static Status note_shared_row(Ctx *cx, CatView *v, OidTape *tape, CatTableNo table, const HeapValue *row, TapeWrite how)
+{
+    bool is_in_all_groups = false;
+    TRY(is_permanent_row(cx, v, table, row, &is_in_all_groups));
+    tape->wrote_permanent |= is_in_all_groups;
+    if (is_in_all_groups && feature_is_active(v->catalog, FEATURE_PLACED_DATABASES)) {
+        tape->digest += mix64((uint64_t)cat_table_defs[table].oid << 32 | cat_get_oid(&row[0])) + how;
+    }
+    return ST_OK;
+}
+
 Status tape_note_row_in(Ctx *cx, CatView *v, OidTape *tape, CatTableNo table, const HeapValue *row, TapeWrite how)
 {
+    if (cat_table_defs[table].shared) {
+        return note_shared_row(cx, v, tape, table, row, how);
+    }
     for (size_t i = 0; i < ARRAY_LEN(SCHEMA_OBJECTS); i++) {
         if (SCHEMA_OBJECTS[i].table != table) {
             continue;

@@ -22,7 +22,7 @@ typedef struct OidTape {
     Oid lent_sequence;
     bool wrote_permanent; /* the definition has written a catalog row of an object that is not temporary */
     bool made_temporary;  /* it has created a temporary object */
-    uint64_t digest;      /* of the OIDs and names of the permanent objects that it has created and dropped */
+    uint64_t digest;      /* of the permanent objects that it has created and dropped, and its shared rows */
 } OidTape;
 
 /* Returns whether the view takes its choices from a tape that the home group has recorded. */

@@ -49,29 +49,36 @@ DefinitionScope definition_scope(const AstNode *tree)
 
 /* ---- running with a tape ---- */
 
+/* What the statement has done in the home group. */
+typedef struct HomeRun {
+    uint64_t digest;
+    Str choices;
+} HomeRun;
+
 /* The definition has no other groups, so whatever the statement tries to send goes nowhere. */
-static Status run_recording(Session *s, DefinitionWork *run, void *arg, StrBuf *out_choices)
+static Status run_recording(Session *s, DefinitionWork *run, void *arg, StrBuf *out_record)
 {
     Definition definition = {.session = s, .outer = s->view.oid_tape};
     strbuf_init(&definition.tape.recorded, &s->budget);
     s->view.oid_tape = &definition.tape;
     const Status st = run(s, arg);
     s->view.oid_tape = definition.outer;
-    if (out_choices != NULL) {
-        strbuf_append(out_choices, definition.tape.recorded.p, definition.tape.recorded.len);
+    if (out_record != NULL) {
+        wire_put_u64(out_record, definition.tape.digest);
+        strbuf_append(out_record, definition.tape.recorded.p, definition.tape.recorded.len);
     }
     strbuf_done(&definition.tape.recorded);
     return st;
 }
 
-static Status run_replaying(Session *s, DefinitionWork *run, void *arg, Str choices)
+static Status run_replaying(Session *s, DefinitionWork *run, void *arg, HomeRun home)
 {
-    OidTape tape = {.replays = true, .left = choices}, *outer = s->view.oid_tape;
+    OidTape tape = {.replays = true, .left = home.choices}, *outer = s->view.oid_tape;
     s->view.oid_tape = &tape;
     const Status st = run(s, arg);
     s->view.oid_tape = outer;
     TRY(st);
-    return tape.left.len == 0 ? ST_OK : tape_diverged(&s->cx);
+    return tape.left.len == 0 && tape.digest == home.digest ? ST_OK : tape_diverged(&s->cx);
 }
 
 Status definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer)
@@ -104,9 +111,11 @@ static DefineRequest request_to_record(const SharedDefinition *d)
     return (DefineRequest){{.kind = d->step != 0 ? DEFINE_RECORD_STEP : DEFINE_RECORD, .step = d->step}, d->body, {0}};
 }
 
-static DefineRequest request_to_replay(const SharedDefinition *d, Str choices)
+static DefineRequest request_to_replay(const SharedDefinition *d, HomeRun home)
 {
-    return (DefineRequest){{.kind = d->step != 0 ? DEFINE_STEP : DEFINE_TEXT, .step = d->step}, d->body, choices};
+    const DefineHeader header = {
+        .kind = d->step != 0 ? DEFINE_STEP : DEFINE_TEXT, .step = d->step, .digest = home.digest};
+    return (DefineRequest){header, d->body, home.choices};
 }
 
 static Status keep_record(void *definition, GroupId group, Str answer)
@@ -126,7 +135,7 @@ static Status run_in_home(SharedDefinition *d)
                : definition_call(s, &(GroupList){1, {GROUP_HOME}}, CALL_WRITES, &request, keep_record, d);
 }
 
-static Status read_record(SharedDefinition *d, GroupList *out_members, Str *out_choices)
+static Status read_record(SharedDefinition *d, GroupList *out_members, HomeRun *out_home)
 {
     WireReader r = {.left = strbuf_str(&d->record)};
     const uint32_t n = wire_take_u32(&r);
@@ -135,16 +144,17 @@ static Status read_record(SharedDefinition *d, GroupList *out_members, Str *out_
     for (uint32_t i = 0; i < n; i++) {
         group_list_add(out_members, wire_take_u32(&r));
     }
-    *out_choices = wire_take_rest(&r);
+    out_home->digest = wire_take_u64(&r);
+    out_home->choices = wire_take_rest(&r);
     return wire_check(&d->session->cx, &r, true);
 }
 
 /* The home group may have seen the commit of a definition whose part in this group has yet to end. */
-static Status run_after_home(SharedDefinition *d, Str choices)
+static Status run_after_home(SharedDefinition *d, HomeRun home)
 {
     Session *s = d->session;
     TRY(txn_await_definitions(&s->cx, s->engine->txns));
-    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, choices)
+    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, home)
                                       : run_recording(s, d->run, d->arg, NULL);
 }
 
@@ -152,15 +162,15 @@ static Status run_everywhere(SharedDefinition *d)
 {
     Session *s = d->session;
     GroupList others;
-    Str choices;
+    HomeRun home;
     TRY(run_in_home(d));
-    TRY(read_record(d, &others, &choices));
+    TRY(read_record(d, &others, &home));
     if (session_group(s) != GROUP_HOME) {
-        TRY(run_after_home(d, choices));
+        TRY(run_after_home(d, home));
     }
     group_list_remove(&others, GROUP_HOME);
     group_list_remove(&others, session_group(s));
-    const DefineRequest request = d->scope == DEFINES_SHARED ? request_to_replay(d, choices) : request_to_record(d);
+    const DefineRequest request = d->scope == DEFINES_SHARED ? request_to_replay(d, home) : request_to_record(d);
     return others.n > 0 ? definition_call(s, &others, CALL_WRITES, &request, NULL, NULL) : ST_OK;
 }
 

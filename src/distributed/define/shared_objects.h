@@ -39,7 +39,7 @@ STATUS definition_before_drop_role(Session *s, const AstDropRoleStmt *statement)
 
 /*
  * Serves DEFINE_RECORD or DEFINE_RECORD_STEP in a participant. It calls `run` with a tape that records, and appends the number of members,
- * their ids and the tape to `answer`.
+ * their ids, the digest and the tape to `answer`.
  */
 STATUS definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer);
 
