@@ -154,8 +154,7 @@ static Status run_after_home(SharedDefinition *d, HomeRun home)
 {
     Session *s = d->session;
     TRY(txn_await_definitions(&s->cx, s->engine->txns));
-    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, home)
-                                      : run_recording(s, d->run, d->arg, NULL);
+    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, home) : run_recording(s, d->run, d->arg, NULL);
 }
 
 static Status run_everywhere(SharedDefinition *d)
