@@ -30,6 +30,7 @@ distributed_sources = files(
   'databases/authors.c',
   'databases/calls.c',
   'databases/convert.c',
+  'databases/dependents.c',
   'databases/hold.c',
   'databases/oids.c',
   'databases/owners.c',

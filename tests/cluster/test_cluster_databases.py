@@ -110,6 +110,29 @@ def a_role_is_dropped_only_when_no_group_needs_it():
         assert len(notices) == 1
 
 
+def a_refused_drop_role_lists_the_objects_of_all_groups():
+    databases = "postgres", *NAMES
+    cluster.leader().rows("CREATE ROLE busy; GRANT CONNECT ON DATABASE a TO busy")
+    for name in databases:
+        cluster.leader().rows("CREATE SCHEMA desk AUTHORIZATION busy", database=name)
+    for name in databases:
+        with session(name) as c:
+            fails(c, "DROP ROLE nobody, busy", "42704")
+            try:
+                c.query("DROP ROLE IF EXISTS nobody, busy")
+            except PgError as error:
+                assert error.fields["D"].splitlines() == [
+                    "privileges for database a", "owner of schema desk",
+                    *(f"1 object in database {other}" for other in databases if other != name)], error.fields
+            else:
+                raise AssertionError("the role was dropped")
+    with session("c", user="c_owner") as c:
+        fails(c, "DROP ROLE busy", "42501")
+    for name in databases:
+        cluster.leader().rows("DROP OWNED BY busy", database=name)
+    cluster.leader().rows("DROP ROLE busy", database="b")
+
+
 def code_keeps_its_author_when_the_role_goes():
     stand_ins = "SELECT oid, rolname FROM pg_roles WHERE rolname ~ 'former role' ORDER BY 1"
     cluster.leader().rows("CREATE USER ann IN ROLE pg_administrator")
@@ -264,6 +287,7 @@ def the_setting_turns_the_databases_of_home_into_common_ones_and_back():
 with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
     tap.run(new_databases_go_to_different_nodes, a_database_has_all_of_a_single_server, no_oid_is_given_in_two_groups,
             roles_are_defined_from_any_group, a_role_is_dropped_only_when_no_group_needs_it,
+            a_refused_drop_role_lists_the_objects_of_all_groups,
             code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
             the_same_role_from_two_groups_does_not_deadlock,
             a_role_that_appears_during_a_statement_stays_in_all_groups,

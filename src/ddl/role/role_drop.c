@@ -11,6 +11,7 @@
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/role/stand_in.h"
+#include "distributed/databases/databases.h"
 #include "session/engine/part.h"
 
 /* ---- what depends on the role ---- */
@@ -37,6 +38,18 @@ static Status note_dependent(void *dependents, Ctx *cx, const SharedDependency *
                    u64map_put(&all->count_by_database, dependency->database, count + 1);
     }
     return has_room ? ST_OK : ctx_nomem(cx, sizeof *dependency);
+}
+
+static Status note_database(void *dependents, Ctx *cx, Oid database, uint64_t n_objects)
+{
+    Dependents *all = dependents;
+    uint64_t count = 0;
+    if (database == all->database || u64map_get(&all->count_by_database, database, &count)) {
+        return ST_OK;
+    }
+    const bool has_room =
+        VEC_PUSH(&all->other_databases, database) && u64map_put(&all->count_by_database, database, n_objects);
+    return has_room ? ST_OK : ctx_nomem(cx, sizeof database);
 }
 
 static int order_of(uint32_t a, uint32_t b)
@@ -134,15 +147,17 @@ static Status refuse(Ddl *d, const CatObject *role, Dependents *all, StrBuf *tex
     return st;
 }
 
-static Status refuse_if_needed(Ddl *d, const CatObject *role)
+static Status refuse_if_needed(Ddl *d, const CatObject *role, bool asks_other_groups)
 {
     Budget *budget = d->cx->budget;
     Dependents all = {d->v->database, .here = {.budget = budget}, .other_databases = {.budget = budget}};
     StrBuf text;
-    TRY(shared_depend_await_copies(d->cx, d->v));
     u64map_init(&all.count_by_database, budget);
     strbuf_init(&text, budget);
     Status st = shared_depend_each(d->cx, d->v, role->oid, true, note_dependent, &all);
+    if (st == ST_OK && asks_other_groups) {
+        st = databases_count_dependents(d->s, role->oid, note_database, &all);
+    }
     if (st == ST_OK && all.here.n + all.other_databases.n > 0) {
         st = refuse(d, role, &all, &text);
     }
@@ -183,6 +198,18 @@ static Status may_drop(Ddl *d, const CatObject *o)
     return o->superuser && !d->s->superuser ? role_refuse(d, "must be superuser to drop superusers") : ST_OK;
 }
 
+/* It takes no lock, because the home group must be the first to. The statement checks again in each group. */
+Status role_check_drop(Ddl *d, Oid role)
+{
+    CatObject o;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &o));
+    if (o.oid == 0) {
+        return ST_OK;
+    }
+    TRY(may_drop(d, &o));
+    return refuse_if_needed(d, &o, true);
+}
+
 Status role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok)
 {
     CatObject o;
@@ -209,7 +236,8 @@ Status role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok)
     if (o.oid == 0) { /* while we waited */
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
     }
-    TRY(refuse_if_needed(d, &o));
+    TRY(shared_depend_await_copies(d->cx, d->v));
+    TRY(refuse_if_needed(d, &o, false));
     TRY(stand_in_release_name(d, &o, NULL));
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, NULL}));
     TRY(role_credentials_drop(d, o.oid));

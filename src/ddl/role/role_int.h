@@ -23,5 +23,7 @@ STATUS default_acl_forget_role(Ddl *d, Oid oid, Oid role);
 
 /* role_drop.c */
 STATUS role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok);
+/* Runs SHARED_STEP_CHECK_DROP of distributed/define/shared_objects.h. */
+STATUS role_check_drop(Ddl *d, Oid role);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "catalog/index_state.h"
 #include "ddl/extension/extension.h"
+#include "ddl/role/role_int.h"
 #include "ddl/role/stand_in.h"
 
 enum { STEP_ARGS_MAX = 3 }; /* of those that ddl_send_step sends, with the table */
@@ -51,6 +52,9 @@ static Status run_step(Ddl *d, uint32_t step, const uint32_t *args, uint32_t n_a
     }
     if (step == STEP_STAND_IN) {
         return stand_in_step(d, args, n_args);
+    }
+    if (step == STEP_CHECK_DROP && n_args == 1 && !session_is_participant(d->s)) {
+        return role_check_drop(d, args[0]);
     }
     if (step >= DDL_STEPS || STEPS[step].run == NULL || n_args <= STEPS[step].n_args || args[0] < OID_FIRST_NORMAL) {
         return ddl_fail(d, -1, ST_PROTOCOL_VIOLATION, "malformed step %u of a definition", step);

@@ -31,8 +31,9 @@ typedef enum DdlStepKind {
     STEP_EMPTY = 13,   /* nothing */
     /* It has no table, and takes everything from the tape: */
     STEP_EXTENSION_ROW = 14,
-    STEP_TABLESPACE = 15,                 /* of a table again: index, its reltablespace */
-    STEP_STAND_IN = SHARED_STEP_STAND_IN, /* It has no table either. */
+    STEP_TABLESPACE = 15,                     /* of a table again: index, its reltablespace */
+    STEP_STAND_IN = SHARED_STEP_STAND_IN,     /* It has no table either. */
+    STEP_CHECK_DROP = SHARED_STEP_CHECK_DROP, /* The same holds, and it is never sent. */
     DDL_STEPS
 } DdlStepKind;
 

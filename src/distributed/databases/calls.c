@@ -14,6 +14,7 @@ static const struct {
     [DATABASES_LIST] = {databases_serve_list, CALL_WRITES},
     [DATABASES_FILL] = {databases_serve_fill, CALL_WRITES},
     [DATABASES_HAS_AUTHOR] = {databases_serve_has_author, 0},
+    [DATABASES_DEPENDENTS] = {databases_serve_dependents, 0},
     [DATABASES_OUTWAIT] = {databases_serve_outwait, CALL_OUTSIDE},
     [DATABASES_EVICT] = {databases_serve_evict, CALL_OUTSIDE},
     [DATABASES_LEND_OIDS] = {databases_serve_lend_oids, CALL_OUTSIDE},
@@ -32,7 +33,8 @@ Status databases_serve(Session *s, Str request, StrBuf *answer)
     const unsigned op = wire_take_u8(&r);
     const Oid database = wire_take_u32(&r);
     TRY(wire_check(&s->cx, &r, op < DATABASES_OPS && OPS[op].serve != NULL));
-    const bool is_about_one = op != DATABASES_LEND_OIDS && op != DATABASES_REPORT && op != DATABASES_HAS_AUTHOR;
+    const bool is_about_one =
+        op != DATABASES_LEND_OIDS && op != DATABASES_REPORT && op != DATABASES_HAS_AUTHOR && op != DATABASES_DEPENDENTS;
     TRY(wire_check(&s->cx, &r, !is_about_one || (database >= OID_FIRST_NORMAL && database != s->view.database)));
     TRY(wire_check(&s->cx, &r, OPS[op].flags == CALL_OUTSIDE || s->txn != NULL));
     if (!feature_is_active(s->engine->catalog, FEATURE_PLACED_DATABASES)) { /* The home group is upgraded first. */

@@ -16,6 +16,14 @@ void databases_borrow_oids(Engine *e);
 /* Sets *out_have to whether a label of authorship names the role in any database, as the session's transaction sees it. */
 STATUS databases_have_author(Session *s, Str role, bool *out_have);
 
+typedef Status DependentsVisit(void *arg, Ctx *cx, Oid database, uint64_t n_objects);
+
+/*
+ * Visits each database in which objects depend on the role, as the other groups see it. A database that is not placed
+ * is visited once for each of them. `visit` must not use the session.
+ */
+STATUS databases_count_dependents(Session *s, Oid role, DependentsVisit *visit, void *arg);
+
 /* Serves CALL_DATABASES. */
 CallHandler databases_serve;
 

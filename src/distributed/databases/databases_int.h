@@ -23,16 +23,18 @@ typedef enum DatabasesOp {
     DATABASES_EVICT = 8,     /* -> */
     DATABASES_LEND_OIDS = 9, /* -> the first count 8, txn_now 8 */
     DATABASES_REPORT = 10,   /* see balancer/report.c */
+    /* In the transaction again: */
+    DATABASES_DEPENDENTS = 11, /* a role 4 -> for each database that has any: its OID 4, their number 8 */
     DATABASES_OPS
 } DatabasesOp;
 
 /* Serves one operation, whose arguments are in `r`. */
 typedef Status DatabasesHandler(Session *s, Oid database, WireReader *r, StrBuf *answer);
 
-/* The handlers, in hold.c, owners.c, oids.c, authors.c, convert.c and balancer/report.c. */
+/* The handlers, in hold.c, owners.c, oids.c, authors.c, dependents.c, convert.c and balancer/report.c. */
 DatabasesHandler databases_serve_outwait, databases_serve_hold;
 DatabasesHandler databases_serve_put_owner, databases_serve_drop_copy, databases_serve_evict;
-DatabasesHandler databases_serve_lend_oids, databases_serve_has_author;
+DatabasesHandler databases_serve_lend_oids, databases_serve_has_author, databases_serve_dependents;
 DatabasesHandler databases_serve_list, databases_serve_fill, databases_serve_report;
 
 typedef struct DatabasesRequest {

@@ -191,7 +191,7 @@ Status definition_run_shared(Session *s, const char *name, const AstNode *tree, 
     return run_with_record(&(SharedDefinition){s, definition_scope(tree), 0, text, run, arg, {0}});
 }
 
-/* ---- stand-ins ---- */
+/* ---- stand-ins, and DROP ROLE ---- */
 
 static Status run_step_here(Session *s, void *definition)
 {
@@ -216,17 +216,13 @@ Status definition_create_stand_in(Session *s, const uint32_t *args, uint32_t n_a
     return run_with_record(&d);
 }
 
-static Status create_if_author(Session *s, const AstRoleSpec *spec)
+static Status prepare_to_drop(Session *s, const CatObject *role)
 {
-    CatObject role = {0};
+    SharedDefinition check = {.step = SHARED_STEP_CHECK_DROP, .body = {(const char *)&role->oid, sizeof role->oid}};
     bool is_author = false;
-    if (spec->kind == AST_ROLE_NAME) {
-        TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, spec->name, &role));
-    }
-    if (role.oid >= OID_FIRST_NORMAL) {
-        TRY(databases_have_author(s, str_from(role.name), &is_author));
-    }
-    return is_author ? definition_create_stand_in(s, &role.oid, 1) : ST_OK;
+    TRY(define_by_step(s, &check));
+    TRY(databases_have_author(s, str_from(role->name), &is_author));
+    return is_author ? definition_create_stand_in(s, &role->oid, 1) : ST_OK;
 }
 
 Status definition_before_drop_role(Session *s, const AstDropRoleStmt *statement)
@@ -235,8 +231,21 @@ Status definition_before_drop_role(Session *s, const AstDropRoleStmt *statement)
     if (s->engine->links != NULL && session_owns_database(s) && !session_is_participant(s)) {
         TRY(catalog_has_placed_databases(&s->cx, &s->view, &has_placed));
     }
-    for (uint32_t i = 0; has_placed && i < statement->roles.count; i++) {
-        TRY(create_if_author(s, AST_CAST(statement->roles.items[i], RoleSpec, ROLE_SPEC)));
+    if (!has_placed) {
+        return ST_OK;
+    }
+    TRY(txn_await_definitions(&s->cx, s->engine->txns));
+    for (uint32_t i = 0; i < statement->roles.count; i++) {
+        const AstRoleSpec *spec = AST_CAST(statement->roles.items[i], RoleSpec, ROLE_SPEC);
+        CatObject role = {0};
+        if (spec->kind == AST_ROLE_NAME) {
+            TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, spec->name, &role));
+        }
+        if (role.oid >= OID_FIRST_NORMAL) {
+            TRY(prepare_to_drop(s, &role));
+        } else if (role.oid != 0 || !statement->missing_ok) {
+            break; /* The statement itself fails at this role. */
+        }
     }
     return ST_OK;
 }

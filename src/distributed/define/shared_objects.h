@@ -34,7 +34,16 @@ enum { SHARED_STEP_STAND_IN = 16 };
 /* Runs that step in all members, in a client's session. */
 STATUS definition_create_stand_in(Session *s, const uint32_t *args, uint32_t n_args);
 
-/* Creates the stand-ins that a DROP ROLE will need in any group. It does nothing unless there are placed databases. */
+/*
+ * The step that fails as DROP ROLE would for the role with this OID, but lists the dependent objects of all groups. It
+ * runs only in the client's session, because no other can name the objects of its database.
+ */
+enum { SHARED_STEP_CHECK_DROP = 17 };
+
+/*
+ * Fails if objects in any group depend on a role of a DROP ROLE, and creates the stand-ins that it will need. It does
+ * nothing unless there are placed databases.
+ */
 STATUS definition_before_drop_role(Session *s, const AstDropRoleStmt *statement);
 
 /*
