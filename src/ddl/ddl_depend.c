@@ -208,11 +208,14 @@ static Status find_whole(Drop *p, CatAddress a, unsigned reason, CatAddress beca
     uint32_t n;
     out_whole->oid = 0;
     TRY(catalog_dependencies(p->d->cx, p->d->v, a, &on, &n));
-    for (uint32_t i = 0; i < n; i++) {
-        bool same = same_object(on[i].object, because) && (because.sub == 0 || because.sub == on[i].object.sub);
-        if (on[i].type == 'P' && reason == FOR_ITSELF && !was_asked(p, on[i].object)) { /* of a partitioned index */
+    /* The error names a partitioned index in preference to a constraint, in whatever order the rows are stored. */
+    for (uint32_t i = 0; reason == FOR_ITSELF && i < n; i++) {
+        if (on[i].type == 'P' && !was_asked(p, on[i].object)) {
             return refuse_part(p, a, on[i].object);
         }
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        bool same = same_object(on[i].object, because) && (because.sub == 0 || because.sub == on[i].object.sub);
         const bool is_whole = on[i].type == 'i' || (on[i].type == 'e' && !lets_member_go(p, on[i].object));
         if (!is_whole || same || (a.sub == 0 && same_object(on[i].object, a))) {
             continue;

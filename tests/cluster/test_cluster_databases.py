@@ -56,6 +56,9 @@ def a_database_has_all_of_a_single_server():
         expect(c, "SELECT count(*) FROM t", "98")
         expect(c, "SELECT locktype FROM pg_locks WHERE pid = pg_backend_pid() ORDER BY 1",
                "advisory", "relation", "virtualxid")
+        c.query("""CREATE TABLE whole (k int PRIMARY KEY) PARTITION BY LIST (k); CREATE TABLE part (k int PRIMARY KEY);
+                   ALTER TABLE whole ATTACH PARTITION part DEFAULT""")
+        fails(c, "DROP INDEX part_pkey", "2BP01", "because index whole_pkey requires it")
         fails(c, "CREATE TABLE spread (k int) WITH (distributed_by = k)", "0A000", "belongs to one group")
         fails(c, "SELECT rustdb_replicate_table('t')", "0A000", "belongs to one group")
 
