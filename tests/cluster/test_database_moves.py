@@ -366,6 +366,23 @@ def a_closed_database_with_many_tables_and_another_encoding_moves():
             expect(c, "select count(*) from pg_sequences where last_value = 1", "600")
 
 
+def the_function_of_an_index_cannot_change_the_copy():
+    schema = """create table calls (k int); create table t (k int); insert into t values (1);
+                create function note(k int) returns void language sql as 'insert into public.calls values (k)';
+                create function noted(k int) returns int language plpgsql immutable
+                    as $$ begin perform public.note(k); return k; end $$;
+                create index noting on t (noted(k)); delete from calls"""
+    with database("noisy", schema) as admin:
+        job = order(admin, "noisy", 2)
+        await_job(admin, job, "failed")
+        assert "the function of an index changes the database" in job_of(admin, job, "detail")
+        with connect("noisy") as c:
+            c.query("drop index noting")
+        move(admin, "noisy", 2, 1)
+        with connect("noisy") as c:
+            expect(c, "select count(*) from calls", "0")
+
+
 def a_group_without_space_refuses():
     with groups("move_lacks_space") as server, connect(server=server) as admin:
         admin.query("create database large")
@@ -378,7 +395,8 @@ if HAS_PLANTS:
               a_definition_makes_the_move_begin_anew, jobs_follow_a_role_that_is_renamed_meanwhile,
               a_move_is_cancelled_and_a_database_dropped]
 if IS_LONG:
-    CASES += [a_subscription_goes_on, a_closed_database_with_many_tables_and_another_encoding_moves]
+    CASES += [a_subscription_goes_on, a_closed_database_with_many_tables_and_another_encoding_moves,
+              the_function_of_an_index_cannot_change_the_copy]
 if IS_LONG and HAS_PLANTS:
     CASES += [a_concurrent_refresh_arrives, an_obstacle_that_appears_late_is_heeded,
               a_large_table_without_a_key_is_changed, a_move_resumes_after_a_kill_in_each_stage,

@@ -108,6 +108,7 @@ static Status write_and_commit(Session *s, Applying *a)
 {
     TRY(session_begin_read_committed(s));
     TRY(block_statement(s, NULL));
+    s->own->block.read_only = true; /* The routines of indexes must not make the copy differ. The batch is exempt. */
     const BatchTarget target = {
         .session = s, .txn = s->txn, .locators = &a->target->locators, .is_urgent = a->is_urgent};
     const Status st = batch_write_hidden(&target, a->rows);
@@ -115,6 +116,13 @@ static Status write_and_commit(Session *s, Applying *a)
     if (a->is_declined) {
         session_abort(s);
         return ST_OK;
+    }
+    if (st == ST_READ_ONLY_SQL_TRANSACTION && !engine_follows(s->engine)) { /* Trying again would not help. */
+        Error cause;
+        err_copy(&cause, &s->error);
+        err_clear(&s->error);
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "the function of an index changes the database: %s",
+                       cause.message);
     }
     TRY(st);
     TRY(session_commit(s));
