@@ -33,6 +33,7 @@ Status databases_serve(Session *s, Str request, StrBuf *answer)
     const unsigned op = wire_take_u8(&r);
     const Oid database = wire_take_u32(&r);
     TRY(wire_check(&s->cx, &r, op < DATABASES_OPS && OPS[op].serve != NULL));
+    ASSERT(op < DATABASES_OPS && OPS[op].serve != NULL);
     const bool is_about_one =
         op != DATABASES_LEND_OIDS && op != DATABASES_REPORT && op != DATABASES_HAS_AUTHOR && op != DATABASES_DEPENDENTS;
     TRY(wire_check(&s->cx, &r, !is_about_one || (database >= OID_FIRST_NORMAL && database != s->view.database)));
