@@ -70,8 +70,9 @@ def filled_cluster(build: pathlib.Path, size: int, **settings: str) -> Iterator[
             leaders = "select count(distinct node) from rustdb_replicas where role = 'leader'"
             wait_until(lambda: value(first, leaders) == str(size), "a group on each node")
         value(first, "select rustdb_cluster_wait()")
-        for database in DATABASES:
-            value(first, f"create database {database}")
+        with contextlib.closing(first.connect()) as connection:
+            for database in DATABASES:
+                connection.query(f"create database {database}")
         for database in DATABASES:
             pgbench(first, "-i", "-q", "-I", "dtGvp", database=database)
         yield nodes
