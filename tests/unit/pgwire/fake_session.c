@@ -15,6 +15,7 @@
 #include "session/client_text.h"
 #include "session/cluster/carry.h"
 #include "session/cluster/cluster_key.h"
+#include "session/cluster/ownership.h"
 #include "session/engine/start_check.h"
 #include "session/log/server_log.h"
 #include "session/replica/reads.h"
@@ -469,6 +470,42 @@ GroupId cluster_key_owner(Session *s)
 bool engine_moves_sessions(const Engine *e)
 {
     (void)e;
+    abort();
+}
+
+bool engine_reuses_relays(const Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+Status engine_database_owner(Ctx *cx, Engine *e, Str database, uint32_t *out_owner)
+{
+    (void)cx, (void)e, (void)database, (void)out_owner;
+    abort();
+}
+
+DatabaseAccess session_reserve_database(Session *s)
+{
+    (void)s;
+    abort();
+}
+
+void session_release_database(Session *s)
+{
+    (void)s;
+    abort();
+}
+
+Status session_lost_database(const Session *s, Error *err)
+{
+    (void)s, (void)err;
+    abort();
+}
+
+bool session_database_is_placed(const Session *s)
+{
+    (void)s;
     abort();
 }
 
