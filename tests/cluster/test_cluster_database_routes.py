@@ -23,8 +23,8 @@ import tap
 import web
 from answers import one, sqlstate
 from cluster import PATIENCE_SECONDS, reports_holding_replay, wait_until
+from database_moves import move
 from flight_client import Flight
-from moves import move
 from placement import create_databases, node_of, spread_cluster
 
 PROGRAM = sys.argv[1]

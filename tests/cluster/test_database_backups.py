@@ -16,7 +16,7 @@ import tap
 from cluster import Cluster, wait_until
 from commit_steps import Steps
 from damage import Directory
-from moves import await_stage, stopping_at
+from database_moves import await_stage, stopping_at
 from placement import SPREAD, create_databases, spread_cluster
 from restoring import Archiving, restored, rustdb
 

@@ -18,7 +18,7 @@ import threading
 
 import tap
 from answers import expect, one, rows, wait_until
-from moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, move, order, stopping_at
+from database_moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, move, order, stopping_at
 from pgwire import PgError
 from placement import spread_cluster
 

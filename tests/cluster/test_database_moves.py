@@ -13,8 +13,8 @@ import sys
 
 import tap
 from answers import expect, fails, one, rows, wait_until
-from moves import (CATALOG, CAUGHT_UP, COPIED, COPYING, CREATED, MARKED, SCHEMA, STAGES, Writer, await_job, await_stage,
-                   job_of, long_value, move, order, stopping_at, waits_in)
+from database_moves import (CATALOG, CAUGHT_UP, COPIED, COPYING, CREATED, MARKED, SCHEMA, STAGES, Writer, await_job,
+                            await_stage, job_of, long_value, move, order, stopping_at, waits_in)
 from placement import SPREAD
 from server import Server
 from shards import Shards

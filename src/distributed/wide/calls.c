@@ -117,7 +117,7 @@ const WideOps WIDE_OPS = {.ask = ask, .call_home = call_home};
 
 Status wide_call_to_write(Session *s, GroupId group, const WideRequest *request, StrBuf *answer)
 {
-    ASSERT(request->patience == WIDE_ONCE);
+    ASSERT(request->patience == WIDE_ONCE); /* W1 */
     wide_forget_keys(s);
     return send_request(&(Sending){&s->cx, s->engine, s, CALL_WRITES, group, request, answer});
 }

@@ -97,6 +97,7 @@ def functions_declare_their_properties() -> None:
         "plan/scan/distance_form.c": 2, "plan/scan/scan_nearest.c": 1, "plan/selectivity.c": 1,
         "exec/stream.c": 1, "plan/shard/ctids.c": 1, "plpgsql/array.c": 1, "plpgsql/scalar.c": 3,
         "session/trigger/builtin.c": 1, "sysinfo/keys/manage.c": 1, "sysinfo/restore_statistics.c": 1,
+        "distributed/wide/functions.c": 1,  # It finds the row of wide/functions.def, which declares the property.
     }
     pattern = re.compile(
         r"(?:\b(?:strn?cmp|strstr|memcmp|str_eq\w*|\w*(?:_with|one_of|prefix)\w*)\([^;{]{0,80}?|char \*\w+ = [^;(]*?)"
