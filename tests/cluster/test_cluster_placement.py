@@ -143,7 +143,8 @@ def new_groups_take_no_backups_of_their_own():
         ask(c, "SELECT 1 FROM rustdb_backups WHERE state = 'done'")
         c.leader().rows(TABLE)
         c.settle()
-        assert len({name[-16:] for name in os.listdir(folder)}) == 1, os.listdir(folder)  # each ends with its history
+        backups = [name for name in os.listdir(folder) if not name.startswith(".")]
+        assert len({name[-16:] for name in backups}) == 1, backups  # each ends with its history
 
 
 tap.run(six_nodes_get_zones_and_outlast_the_loss_of_one, a_new_node_takes_over_the_replicas_of_a_dead_one,
