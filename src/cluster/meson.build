@@ -50,5 +50,6 @@ cluster_sources = files(
   'route/balance.c',
   'route/query.c',
   'route/route.c',
+  'route/users.c',
 )
 cluster_args = ['-DRDB_VERSION="@0@"'.format(meson.project_version())]

@@ -20,6 +20,7 @@ session_sources = files(
   'cluster/cluster_wide.c',
   'cluster/groups.c',
   'cluster/locality.c',
+  'cluster/database_users.c',
   'cluster/ownership.c',
   'command.c',
   'command_table.c',

@@ -319,7 +319,7 @@ static void add_lock(void *arg, const LockInfo *l)
     int64_t since_us = l->since_wall_us - SECS_1970_TO_2000 * 1000000;
     const uint8_t granted = l->granted, fast = l->fast_path;
     char text[48];
-    const bool is_routine = l->granted && l->mode == LOCK_ACCESS_SHARE && catalog_is_ownership_tag(&l->tag);
+    const bool is_routine = l->granted && l->mode == OWNERSHIP_USE && catalog_is_ownership_tag(&l->tag);
     if (locks->failed != ST_OK || is_routine) {
         return;
     }

@@ -18,7 +18,7 @@ import threading
 
 import tap
 from answers import expect, one, rows, wait_until
-from database_moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, move, order, stopping_at
+from database_moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, job_of, move, order, stopping_at
 from pgwire import PgError
 from placement import spread_cluster
 
@@ -75,6 +75,46 @@ def no_transaction_fails_under_load():
     with session("shop") as c:
         for writer in writers:
             writer.check(c)
+
+
+def follower_of(group):
+    return next(node for node in cluster.running() if node is not leader_of(group))
+
+
+def a_long_reader_on_a_follower_delays_the_switch_only():
+    def has_copied_and_waits():
+        return job_of(admin, job, "rows_copied > 0 and detail ~ 'waiting for long transactions'") == "t"
+
+    create("report", 2, SCHEMA + "; insert into keyed values (1, 1)")
+    with contextlib.closing(follower_of(2).local(database="report")) as reader, session() as admin:
+        expect(reader, "begin; select v, pg_is_in_recovery() from keyed", "1|t")
+        job = order(admin, "report", 3)
+        wait_until(lambda: job_of(admin, job) != "running" or has_copied_and_waits(), "the wait for the reader")
+        with session("report") as writer:
+            writer.query("update keyed set v = 2")
+        expect(reader, "select v from keyed", "2")
+        reader.query("commit")
+        await_job(admin, job)
+
+
+def no_reader_on_a_follower_fails():
+    """The transactions overlap, so no moment is free of readers. Each of their statements needs replay."""
+    def read():
+        with contextlib.closing(cluster.leader().connect(database="busy", cluster_route="replica")) as c:
+            while not stop.is_set():
+                for statement in "begin", *["select count(*), pg_sleep(0.02) from keyed"] * 3, "commit":
+                    c.query(statement)
+
+    create("busy", 2)
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool, session() as admin:
+        running = [pool.submit(read) for _ in range(4)]
+        try:
+            move(admin, "busy", 3, 1, 2)
+        finally:
+            stop.set()
+        for future in running:
+            future.result()
 
 
 def a_move_is_ordered_from_the_database_itself():
@@ -219,7 +259,8 @@ def the_pause_under_pgbench():
     print(f"# switchover: {longest_latency_during(switch_over)} ms")
 
 
-CASES = [no_transaction_fails_under_load, a_move_is_ordered_from_the_database_itself]
+CASES = [no_transaction_fails_under_load, a_long_reader_on_a_follower_delays_the_switch_only,
+         no_reader_on_a_follower_fails, a_move_is_ordered_from_the_database_itself]
 if HAS_PLANTS:
     CASES += [the_source_serves_no_old_row_once_the_target_has_committed,
               the_source_fails_over_while_its_part_is_prepared]

@@ -140,6 +140,11 @@ bool catalog_is_ownership_tag(const LockTag *tag)
     return tag->kind == LOCK_KIND_TABLE && tag->field[1] == cat_table_defs[CAT_rdb_database].oid;
 }
 
+LockTag catalog_entry_tag(Oid database)
+{
+    return lock_tag_table(database, cat_index_defs[rdb_database_dbid_index].oid);
+}
+
 /* ---- storage ---- */
 
 Status catalog_database_is_stored(Ctx *cx, CatView *v, Oid database, bool *out_is)

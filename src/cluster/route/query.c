@@ -64,7 +64,7 @@ static Status route_query(void *router, Ctx *cx, Str request, OffloadSink *sink,
     return st;
 }
 
-const ClusterRouteOps ROUTE_OPS = {.route_query = route_query};
+const ClusterRouteOps ROUTE_OPS = {.route_query = route_query, .ask_for_users = users_ask_followers};
 
 /* ---- the follower ---- */
 

@@ -320,6 +320,7 @@ void router_start(Router *r, Engine *engine)
     r->engine = engine;
     peers_serve(r->peers, &(PeerService){.name = RELAY_SERVICE, .handler = serve_relay, .arg = r});
     queries_serve(r);
+    users_serve(r);
 }
 
 void router_stop(Router *r)
@@ -327,6 +328,7 @@ void router_stop(Router *r)
     ASSERT(r->server == NULL); /* RT4 */
     peers_withdraw(r->peers, RELAY_SERVICE);
     queries_withdraw(r);
+    users_withdraw(r);
 }
 
 void router_free(Router *r)

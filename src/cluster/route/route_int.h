@@ -2,7 +2,7 @@
  * cluster/route/route_int.h: the internals of the router. Private.
  *
  * Files: route.c (its life, reads, and connections between servers), balance.c (which node), query.c (offloaded
- * statements).
+ * statements), users.c (the users of a database on followers).
  */
 #ifndef RDB_CLUSTER_ROUTE_ROUTE_INT_H
 #define RDB_CLUSTER_ROUTE_ROUTE_INT_H
@@ -65,5 +65,16 @@ void queries_serve(Router *r);
 
 /* Stops accepting offloaded statements, and waits for those that run. */
 void queries_withdraw(Router *r);
+
+/* ---- users.c ---- */
+
+/* Asks all followers whether the users of a database have ended. It implements ClusterRouteOps.ask_for_users. */
+STATUS users_ask_followers(void *router, Ctx *cx, Str request, int64_t wait_us, bool *out_have_ended);
+
+/* Starts to answer that question. */
+void users_serve(Router *r);
+
+/* Stops answering it, and waits for the answers that are under way. */
+void users_withdraw(Router *r);
 
 #endif

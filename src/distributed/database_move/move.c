@@ -3,7 +3,7 @@
  * tells why each may be cut short.
  *
  *     announce   all members note that the target may have a hidden copy; the target creates it, empty
- *     mark       hold the database; the source takes its snapshot
+ *     mark       hold the database at the source's leader, which takes its snapshot
  *     copy       the catalog, and then the rows
  *     switch     apply changes until few are left; hold the database; apply the rest; change the owner
  */
@@ -211,11 +211,12 @@ static Status let_go(Move *m)
 }
 
 /* Watches the running transactions, which holds nobody up. Their time is the estimate for those that run next. */
-static Status outwait(Move *m, const char **out_obstacle)
+static Status outwait(Move *m, HoldScope scope, const char **out_obstacle)
 {
     const int64_t begin_us = os_monotonic_us();
     bool have_ended = false;
-    TRY(databases_outwait(m->session, &(GroupList){1, {m->from}}, m->database, m->watch_us, &have_ended));
+    TRY(databases_outwait(m->session, &(GroupList){1, {m->from}}, m->database, (HoldTerms){scope, m->watch_us},
+                          &have_ended));
     if (have_ended) {
         m->patience_us = MAX(longer(m, os_monotonic_us() - begin_us), m->patience_us);
     } else {
@@ -227,9 +228,9 @@ static Status outwait(Move *m, const char **out_obstacle)
 
 /*
  * Definitions of roles may write the database's catalog from a session of another database, so the members are locked
- * too. The source is held last, because only its lock keeps clients waiting.
+ * too. A change of the owner also holds the target. The source is last, because only its lock keeps clients waiting.
  */
-static Status hold(Move *m, bool holds_target, const char **out_obstacle)
+static Status hold(Move *m, HoldScope scope, const char **out_obstacle)
 {
     Session *s = m->session;
     bool has = false;
@@ -238,12 +239,12 @@ static Status hold(Move *m, bool holds_target, const char **out_obstacle)
         *out_obstacle = "waiting for a transaction that has run a definition in all groups";
         return ST_OK;
     }
-    if (holds_target) {
-        TRY(databases_hold(s, &(GroupList){1, {m->to}}, m->database, MEMBERS_US, &has));
+    if (scope == HOLD_ALL_REPLICAS) {
+        TRY(databases_hold(s, &(GroupList){1, {m->to}}, m->database, (HoldTerms){scope, MEMBERS_US}, &has));
     }
     if (has) {
         m->held_since_us = os_monotonic_us();
-        TRY(databases_hold(s, &(GroupList){1, {m->from}}, m->database, m->patience_us, &has));
+        TRY(databases_hold(s, &(GroupList){1, {m->from}}, m->database, (HoldTerms){scope, m->patience_us}, &has));
     }
     if (!has) {
         m->patience_us = longer(m, m->patience_us);
@@ -319,9 +320,9 @@ static Status ask_source(Move *m, unsigned flags, const char **out_obstacle)
 
 static Status try_to_mark(Move *m, const char **out_obstacle)
 {
-    TRY(outwait(m, out_obstacle));
+    TRY(outwait(m, HOLD_LEADER, out_obstacle));
     if (*out_obstacle == NULL) {
-        TRY(hold(m, false, out_obstacle));
+        TRY(hold(m, HOLD_LEADER, out_obstacle));
     }
     if (*out_obstacle != NULL) {
         return ST_OK;
@@ -351,7 +352,7 @@ static Status hand_over(Move *m, const char **out_obstacle)
 static Status try_to_switch(Move *m, const char **out_obstacle)
 {
     TRY(catch_up(m));
-    TRY(outwait(m, out_obstacle));
+    TRY(outwait(m, HOLD_ALL_REPLICAS, out_obstacle));
     if (*out_obstacle != NULL) {
         return ST_OK;
     }
@@ -359,7 +360,7 @@ static Status try_to_switch(Move *m, const char **out_obstacle)
     TRY(database_move_reach(m->session, STAGE_DB_CAUGHT_UP));
     TRY(database_job_claim(m->partitioner));
     TRY(heed_cancel(m));
-    TRY(hold(m, true, out_obstacle));
+    TRY(hold(m, HOLD_ALL_REPLICAS, out_obstacle));
     return *out_obstacle == NULL ? hand_over(m, out_obstacle) : ST_OK;
 }
 

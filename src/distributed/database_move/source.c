@@ -61,10 +61,10 @@ static Status source_of(Session *s, Oid database, DatabaseSource **out_source)
     return ST_OK;
 }
 
-static Status require_hold(Session *s, Oid database)
+static Status require_hold(Session *s, Oid database, LockMode mode)
 {
     const LockTag tag = catalog_ownership_tag(database);
-    return lock_held(txn_lock_owner(s->txn), &tag, LOCK_ACCESS_EXCLUSIVE) ? ST_OK : move_malformed(&s->cx);
+    return lock_held(txn_lock_owner(s->txn), &tag, mode) ? ST_OK : move_malformed(&s->cx);
 }
 
 /* ---- opening ---- */
@@ -92,7 +92,7 @@ Status database_op_open(Session *s, Oid database, MoveMessage *request, StrBuf *
     CatDatabaseOwner row;
     bool has_prepared = false;
     TRY(move_took_all(&s->cx, request));
-    TRY(require_hold(s, database));
+    TRY(require_hold(s, database, OWNERSHIP_PAUSE));
     TRY(database_mover_of(s, &mover));
     TRY(catalog_database_owner(&s->cx, &s->view, database, &row));
     if (row.owner != session_group(s) || mover->source != NULL) {
@@ -338,7 +338,7 @@ Status database_op_leave(Session *s, Oid database, MoveMessage *request, StrBuf 
     bool has_prepared = false;
     TRY(move_took_all(&s->cx, request));
     TRY(source_of(s, database, &source));
-    TRY(require_hold(s, database));
+    TRY(require_hold(s, database, OWNERSHIP_CHANGE));
     TRY(catalog_export_check(&s->cx, source->export));
     TRY(database_refuse_obstacle(s, database));
     TRY(database_has_prepared(s, database, &has_prepared));

@@ -27,14 +27,15 @@ static Status refuse_busy(Session *s, Oid database)
 static Status begin_and_hold(Session *s, Oid database, LockMode of_members, int64_t patience_us, GroupList *out_members)
 {
     const LockTag tag = catalog_members_tag();
+    const HoldTerms terms = {HOLD_ALL_REPLICAS, patience_us};
     bool is_free = false;
     TRY(session_begin_read_committed(s));
     TRY(catalog_member_groups(&s->cx, &s->view, out_members));
-    TRY(databases_outwait(s, out_members, database, patience_us, &is_free));
+    TRY(databases_outwait(s, out_members, database, terms, &is_free));
     if (is_free) {
         TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, of_members, LOCK_WAIT, MEMBERS_LOCK_US));
         TRY(catalog_member_groups(&s->cx, &s->view, out_members));
-        TRY(databases_hold(s, out_members, database, patience_us, &is_free));
+        TRY(databases_hold(s, out_members, database, terms, &is_free));
     }
     return is_free ? ST_OK : refuse_busy(s, database);
 }

@@ -33,7 +33,7 @@ Status databases_serve_put_owner(Session *s, Oid database, WireReader *r, StrBuf
     return catalog_put_database_owner(&s->cx, &s->view, &row);
 }
 
-static Status is_served_here(Session *s, Oid database, bool *out_is)
+Status databases_is_served_here(Session *s, Oid database, bool *out_is)
 {
     CatDatabaseOwner row;
     TRY(catalog_database_owner(&s->cx, &s->view, database, &row));
@@ -52,7 +52,7 @@ Status databases_serve_drop_copy(Session *s, Oid database, WireReader *r, StrBuf
     if (!is_stored) {
         return ST_OK;
     }
-    TRY(is_served_here(s, database, &is_served));
+    TRY(databases_is_served_here(s, database, &is_served));
     TRY(wire_check(&s->cx, r, !is_served));
     engine_evict_database(s->engine, database);
     session_note_definitions(s);
@@ -67,7 +67,7 @@ Status databases_serve_evict(Session *s, Oid database, WireReader *r, StrBuf *an
     bool is_served = false;
     (void)r, (void)answer;
     TRY(block_need(s));
-    TRY(is_served_here(s, database, &is_served));
+    TRY(databases_is_served_here(s, database, &is_served));
     if (!is_served) {
         engine_evict_database(s->engine, database);
     }

@@ -10,18 +10,29 @@
 #include "catalog/shard/database_owner.h"
 #include "distributed/remote.h"
 
-/*
- * Watches whether the transactions that use the database in these groups now end within `patience_us`. It holds nobody
- * up, and tells whether databases_hold is likely to succeed with that patience.
- */
-STATUS databases_outwait(Session *s, const GroupList *groups, Oid database, int64_t patience_us, bool *out_have_ended);
+/* The numbers are sent. */
+typedef enum HoldScope {
+    HOLD_LEADER = 0,      /* Followers notice nothing, and a failover ends the hold. */
+    HOLD_ALL_REPLICAS = 1 /* A change of the owner needs this (O2). */
+} HoldScope;
+
+typedef struct HoldTerms {
+    HoldScope scope;
+    int64_t patience_us; /* for the transactions at the leader, and as much again for those on followers */
+} HoldTerms;
 
 /*
- * Takes the database's ownership lock exclusively in these groups, until the transaction ends (O2). New transactions of
- * the database wait meanwhile. *out_holds is false if a running one has lasted longer than `patience_us`. The caller
- * then rolls back at once, because some groups may have the lock.
+ * Watches whether the transactions that use the database in these groups now end in time. It holds nobody up, and tells
+ * whether databases_hold is likely to succeed on those terms.
  */
-STATUS databases_hold(Session *s, const GroupList *groups, Oid database, int64_t patience_us, bool *out_holds);
+STATUS databases_outwait(Session *s, const GroupList *groups, Oid database, HoldTerms terms, bool *out_have_ended);
+
+/*
+ * Takes the database's ownership lock exclusively in these groups, until the transaction ends. New transactions of the
+ * database wait meanwhile. *out_holds is false if a running one has not ended in time. The caller then rolls back at
+ * once, because some groups may have the lock.
+ */
+STATUS databases_hold(Session *s, const GroupList *groups, Oid database, HoldTerms terms, bool *out_holds);
 
 /*
  * Writes the database's row of rdb_database in all members. It fails with 3D000 if the database has been dropped, and

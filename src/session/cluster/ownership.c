@@ -42,10 +42,40 @@ static void unlock(Ownership *o)
     o->is_locked = false;
 }
 
+/* Returns once replay does not hold the entry lock. */
+static Status pass_entry(Ctx *cx, Ownership *o, Oid database, LockWait wait, int64_t timeout_us)
+{
+    const LockTag tag = catalog_entry_tag(database);
+    TRY(lock_acquire(cx, &o->locker, &tag, LOCK_ACCESS_SHARE, wait, timeout_us));
+    (void)lock_release(&o->locker, &tag, LOCK_ACCESS_SHARE);
+    return ST_OK;
+}
+
+/*
+ * A follower looks at the entry lock after it has the ownership lock. So either the session sees the one, or the leader's
+ * question for users sees the other. An offloaded statement passes, because its transaction at the leader is a user.
+ */
+static Status acquire(Ctx *cx, Session *s, Ownership *o, LockWait wait, int64_t timeout_us)
+{
+    const Oid database = s->view.database;
+    const LockTag tag = catalog_ownership_tag(database);
+    for (;;) { /* Each further round needs another hold of the database. */
+        TRY(lock_acquire(cx, &o->locker, &tag, OWNERSHIP_USE, wait, timeout_us));
+        if (LIKELY(!engine_follows(s->engine)) || s->own->options.internal) {
+            return ST_OK;
+        }
+        const Status st = pass_entry(cx, o, database, LOCK_TRY, -1);
+        if (st != ST_WOULD_BLOCK) {
+            return st;
+        }
+        (void)lock_release(&o->locker, &tag, OWNERSHIP_USE);
+        TRY(pass_entry(cx, o, database, wait, timeout_us));
+    }
+}
+
 /* Returns ST_END, with no error recorded, if the database has left. The lock is held only after success. */
 static Status lock_and_check(Ctx *cx, Session *s, LockWait wait, int64_t timeout_us)
 {
-    const LockTag tag = catalog_ownership_tag(s->view.database);
     Ownership *o = NULL;
     bool is_here = false;
     TRY(ownership_get(cx, s, &o));
@@ -53,7 +83,7 @@ static Status lock_and_check(Ctx *cx, Session *s, LockWait wait, int64_t timeout
         return ST_OK;
     }
     lock_owner_begin(&o->locker);
-    Status st = lock_acquire(cx, &o->locker, &tag, LOCK_ACCESS_SHARE, wait, timeout_us);
+    Status st = acquire(cx, s, o, wait, timeout_us);
     if (st == ST_OK) {
         st = catalog_view_refresh_owner(cx, &s->view, &is_here);
     }

@@ -26,6 +26,11 @@ typedef struct ClusterRouteOps {
      * ST_WOULD_BLOCK if no follower is suitable.
      */
     Status (*route_query)(void *arg, Ctx *cx, Str request, OffloadSink *sink, void *sink_arg);
+    /*
+     * Runs database_users_serve on all followers at once, which may take `wait_us`. *out_have_ended is false if one of
+     * them answers so. It fails only for an interrupt.
+     */
+    Status (*ask_for_users)(void *arg, Ctx *cx, Str request, int64_t wait_us, bool *out_have_ended);
 } ClusterRouteOps;
 
 /*
