@@ -383,6 +383,24 @@ def the_function_of_an_index_cannot_change_the_copy():
             expect(c, "select count(*) from calls", "0")
 
 
+def no_oid_of_an_arrived_database_is_given_again():
+    """The home group finds out which OIDs are free while the database is away."""
+    def tables(prefix):
+        return "; ".join(f"create table {prefix}{n} (k int); select lo_create(0)" for n in range(20))
+
+    with groups() as server:
+        with database("old", tables("early"), server) as admin:
+            move(admin, "old", 2)
+        server.environment["RDB_PLANT"] = "oids_wrap_round"
+        server.restart()
+        with connect(server=server) as admin:
+            assert int(one(admin, "select lo_create(0)")) < 16400
+            move(admin, "old", 1)
+        with connect("old", server) as c:
+            c.query(tables("late"))
+            expect(c, "select count(distinct oid) from pg_class where relname ~ '^(early|late)'", "40")
+
+
 def a_group_without_space_refuses():
     with groups("move_lacks_space") as server, connect(server=server) as admin:
         admin.query("create database large")
@@ -400,6 +418,6 @@ if IS_LONG:
 if IS_LONG and HAS_PLANTS:
     CASES += [a_concurrent_refresh_arrives, an_obstacle_that_appears_late_is_heeded,
               a_large_table_without_a_key_is_changed, a_move_resumes_after_a_kill_in_each_stage,
-              a_group_without_space_refuses]
+              no_oid_of_an_arrived_database_is_given_again, a_group_without_space_refuses]
 with groups() as SERVER:
     tap.run(*CASES)

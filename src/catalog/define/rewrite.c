@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
+#include "catalog/objects/oids.h"
 #include "catalog/statistics/joint_statistics.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
@@ -26,7 +27,7 @@ static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
     Status st = v->oid_tape != NULL ? cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row) : ST_OK;
     if (st == ST_OK) { /* one statement may renew temporary and permanent tables */
         const bool is_temporary = row.values != NULL && row.values[pg_class_relpersistence].u8 == 't';
-        st = is_temporary ? catalog_new_oid(cx, v->catalog, &node) : catalog_draw_oid(cx, v, &node);
+        st = is_temporary ? catalog_new_local_oid(cx, v, &node) : catalog_draw_oid(cx, v, &node);
     }
     return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
 }

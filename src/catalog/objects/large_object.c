@@ -8,6 +8,7 @@
 #include "base/minmax.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/oids.h"
 #include "catalog/objects/role_lock.h"
 #include "catalog/shard/whole.h"
 #include "txn/snapshot.h"
@@ -125,7 +126,7 @@ Status large_object_create(Ctx *cx, CatView *v, Oid *io_oid)
     for (bool taken = *io_oid == 0; taken;) {
         CatRow row;
         TRY(ctx_poll(cx));
-        TRY(catalog_new_oid(cx, v->catalog, io_oid));
+        TRY(catalog_new_local_oid(cx, v, io_oid));
         TRY(find_metadata(cx, v, &(LargeObject){.oid = *io_oid}, &row));
         taken = row.values != NULL;
     }

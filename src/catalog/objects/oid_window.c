@@ -121,7 +121,16 @@ static Status note_database(Ctx *cx, CatView *v, Oid database, OidWindow *w)
     }
     st = st == ST_OK ? note_indexes(cx, v->catalog, db, w) : st;
     database_release(db);
-    return st;
+    TRY(st);
+    return u64map_put(&w->databases, database, 0) ? ST_OK : ctx_nomem(cx, w->databases.count * sizeof(uint64_t));
+}
+
+Status oid_window_add_database(Ctx *cx, CatView *v, Oid database, OidWindow *w)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    TRY(pass_unreadable(cx, note_database(cx, v, database, w)));
+    arena_rewind(cx->arena, mark);
+    return ST_OK;
 }
 
 /* ---- what outlives its object ---- */
@@ -160,9 +169,7 @@ Status oid_window_fill(Ctx *cx, CatView *v, OidWindow *w)
     TRY(note_indexes(cx, c, c->shared, w));
     TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &databases));
     for (uint32_t i = 0; i < databases.n; i++) {
-        const ArenaMark mark = arena_mark(cx->arena);
-        TRY(pass_unreadable(cx, note_database(cx, v, cat_get_oid(&databases.rows[i].values[pg_database_oid]), w)));
-        arena_rewind(cx->arena, mark);
+        TRY(oid_window_add_database(cx, v, cat_get_oid(&databases.rows[i].values[pg_database_oid]), w));
     }
     /* These come last, since an object may be dropped in between. */
     note_remembered(c, &c->databases, w);

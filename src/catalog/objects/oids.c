@@ -7,6 +7,7 @@
 #include "catalog/objects/oids.h"
 
 #include "base/minmax.h"
+#include "base/testing/planted.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/shard/whole.h"
@@ -50,6 +51,9 @@ static Status advance_counter(Ctx *cx, CatView *v, uint32_t n, uint64_t *out_fir
 {
     CatRow row;
     TRY(read_counter(cx, v, &row, out_first));
+    if (PLANTED("oids_wrap_round")) {
+        *out_first = MAX(*out_first, (uint64_t)OID_EXTENSION_FIRST);
+    }
     return write_counter(cx, v, &row, *out_first + n);
 }
 
@@ -98,14 +102,19 @@ static Oid oid_of_count(uint64_t count)
 
 void oid_window_free(Catalog *c)
 {
-    mem_free(c->budget, c->oid_window, c->oid_window != NULL ? sizeof *c->oid_window : 0);
+    if (c->oid_window != NULL) {
+        u64map_done(&c->oid_window->databases);
+        mem_free(c->budget, c->oid_window, sizeof *c->oid_window);
+    }
 }
 
 /* A window ends with its round. */
 static Status move_window(Ctx *cx, Catalog *c, OidWindow *w, uint64_t count)
 {
     CatView v;
+    u64map_done(&w->databases);
     *w = (OidWindow){.first_count = count, .end_count = count, .first = oid_of_count(count)};
+    u64map_init(&w->databases, c->budget);
     const uint32_t left = OID_EXTENSION_FIRST - w->first;
     TRY(internal_begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, oid_window_fill(cx, &v, w)));
@@ -113,25 +122,40 @@ static Status move_window(Ctx *cx, Catalog *c, OidWindow *w, uint64_t count)
     return ST_OK;
 }
 
-static Status is_in_use_locked(Ctx *cx, Catalog *c, uint64_t count, bool *out_is)
+static Status read_database_once(Ctx *cx, Catalog *c, OidWindow *w, Oid database)
 {
-    OidWindow *w = c->oid_window = c->oid_window != NULL ? c->oid_window : mem_alloc0(c->budget, sizeof *w);
-    if (w == NULL) {
-        return ctx_nomem(cx, sizeof *w);
+    CatView v;
+    if (database == 0 || u64map_get(&w->databases, database, &(uint64_t){0})) {
+        return ST_OK;
     }
+    TRY(internal_begin(cx, c, 0, &v));
+    return internal_end(cx, &v, oid_window_add_database(cx, &v, database, w));
+}
+
+static Status is_in_use_locked(Ctx *cx, Catalog *c, Oid database, uint64_t count, bool *out_is)
+{
+    if (c->oid_window == NULL) {
+        c->oid_window = mem_alloc0(c->budget, sizeof *c->oid_window);
+        if (c->oid_window == NULL) {
+            return ctx_nomem(cx, sizeof *c->oid_window);
+        }
+        u64map_init(&c->oid_window->databases, c->budget);
+    }
+    OidWindow *w = c->oid_window;
     TRY(count >= w->end_count ? move_window(cx, c, w, count) : ST_OK);
+    TRY(read_database_once(cx, c, w, database));
     const uint64_t at = count - w->first_count;
     ASSERT(at < WINDOW_OIDS);
     *out_is = (w->used[at / 64] >> at % 64 & 1) != 0;
     return ST_OK;
 }
 
-static Status next_oid_locked(Ctx *cx, Catalog *c, Oid *out_oid)
+static Status next_oid_locked(Ctx *cx, Catalog *c, Oid database, Oid *out_oid)
 {
     for (uint32_t tries = 0; tries < ROUND_OIDS; tries++) {
         bool is_in_use = false;
         TRY(c->next_oid == c->oid_end ? reserve_batch_locked(cx, c) : ST_OK);
-        TRY(c->next_oid >= OID_EXTENSION_FIRST ? is_in_use_locked(cx, c, c->next_oid, &is_in_use) : ST_OK);
+        TRY(c->next_oid >= OID_EXTENSION_FIRST ? is_in_use_locked(cx, c, database, c->next_oid, &is_in_use) : ST_OK);
         const Oid oid = oid_of_count(c->next_oid++);
         if (!is_in_use) {
             *out_oid = oid;
@@ -181,12 +205,12 @@ static void borrow_ahead(const Ctx *cx, Catalog *c)
     (void)!borrow_range(&quiet, c, false);
 }
 
-static Status next_borrowed_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+static Status next_borrowed_oid(Ctx *cx, Catalog *c, Oid database, Oid *out_oid)
 {
     enum { OIDS_BETWEEN_ATTEMPTS = LENT_OIDS / 8 };
     for (;;) {
         mutex_lock(&c->oid_mutex);
-        const Status st = next_oid_locked(cx, c, out_oid);
+        const Status st = next_oid_locked(cx, c, database, out_oid);
         const uint64_t left = c->oid_end - c->next_oid;
         const bool is_low = c->spare_oids == 0 && left <= LENT_OIDS / 2 && left % OIDS_BETWEEN_ATTEMPTS == 0;
         mutex_unlock(&c->oid_mutex);
@@ -200,15 +224,26 @@ static Status next_borrowed_oid(Ctx *cx, Catalog *c, Oid *out_oid)
     }
 }
 
-Status catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+/* `database` is 0 for a shared object. */
+static Status new_oid(Ctx *cx, Catalog *c, Oid database, Oid *out_oid)
 {
     if (c->group != GROUP_HOME) {
         return c->borrow_oids != NULL && feature_is_active(c, FEATURE_PLACED_DATABASES)
-                   ? next_borrowed_oid(cx, c, out_oid)
+                   ? next_borrowed_oid(cx, c, database, out_oid)
                    : whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
     }
     mutex_lock(&c->oid_mutex);
-    const Status st = next_oid_locked(cx, c, out_oid);
+    const Status st = next_oid_locked(cx, c, database, out_oid);
     mutex_unlock(&c->oid_mutex);
     return st;
+}
+
+Status catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+{
+    return new_oid(cx, c, 0, out_oid);
+}
+
+Status catalog_new_local_oid(Ctx *cx, const CatView *v, Oid *out_oid)
+{
+    return new_oid(cx, v->catalog, v->database, out_oid);
 }

@@ -3,11 +3,13 @@
  *
  * The counter has 64 bits and only rises. OIDs go round below OID_EXTENSION_FIRST, so in the first round a count is its
  * OID. In later rounds an OID is skipped while anything in any database has it. That is found out for a *window* of OIDs
- * at a time; the answer stays right because only the counter brings an OID into use.
+ * at a time. Afterwards only the counter brings an OID into use, or a database that arrives from another group. So a
+ * database that the window has not read is read before it draws an OID.
  */
 #ifndef RDB_CATALOG_OBJECTS_OIDS_H
 #define RDB_CATALOG_OBJECTS_OIDS_H
 
+#include "base/map.h"
 #include "catalog/catalog.h"
 
 /*
@@ -15,6 +17,9 @@
  * collations, which every engine of a cluster remembers by OID for as long as it runs. Call it once for each OID.
  */
 STATUS catalog_retire_oid(Ctx *cx, CatView *v, Oid oid);
+
+/* Assigns an OID as catalog_new_oid does, for an object in the view's database. */
+STATUS catalog_new_local_oid(Ctx *cx, const CatView *v, Oid *out_oid);
 
 /* ---- groups of a cluster ---- */
 
@@ -38,11 +43,14 @@ enum { WINDOW_OIDS = 65536 };
 typedef struct OidWindow {
     uint64_t first_count, end_count; /* of the counter; equal while nothing is known */
     Oid first;
+    U64Map databases; /* the set of those that have been read */
     uint64_t used[WINDOW_OIDS / 64];
 } OidWindow;
 
-/* Sets the bit in w->used of each OID from w->first on that is in use in any database. */
+/* Sets the bit in w->used of each OID from w->first on that is in use in any database of this group. */
 STATUS oid_window_fill(Ctx *cx, CatView *v, OidWindow *w);
+/* Does the same for one database, unless it is in another group. */
+STATUS oid_window_add_database(Ctx *cx, CatView *v, Oid database, OidWindow *w);
 /* Frees the catalog's window, if it has one. */
 void oid_window_free(Catalog *c);
 

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/objects/oids.h"
 #include "catalog/shard/whole.h"
 #include "catalog/upgrade/features.h"
 
@@ -75,7 +76,7 @@ Status catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid)
     Oid oid = 0;
     if (!tape_replays(v)) {
         TRY(whole_require_owner(cx, v, "creating an object")); /* The members of a common database must agree. */
-        TRY(catalog_new_oid(cx, v->catalog, &oid));
+        TRY(catalog_new_local_oid(cx, v, &oid));
     }
     TRY(tape_agree(cx, v, &oid, sizeof oid));
     if (oid < OID_FIRST_NORMAL || oid >= OID_ENUM_FIRST) {

@@ -5,6 +5,7 @@
  * ACCESS EXCLUSIVE on the table to keep them off the old tree. A schema or a database is done table by table, each in its own transaction.
  */
 #include "catalog/index_state.h"
+#include "catalog/objects/oids.h"
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
 #include "ddl/tablespace/tablespace.h"
@@ -54,7 +55,7 @@ static Status renumber(Ddl *d, Oid index)
     if (d->v->oid_tape != NULL || ddl_replays(d)) {
         return ST_OK;
     }
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &node));
+    TRY(catalog_new_local_oid(d->cx, d->v, &node));
     return catalog_set_relation(d->cx, d->v, index, pg_class_relfilenode, cat_oid(node));
 }
 
