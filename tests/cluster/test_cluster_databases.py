@@ -4,6 +4,7 @@
 """
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import sys
 
@@ -184,6 +185,23 @@ def a_role_that_appears_during_a_statement_stays_in_all_groups():
             a.query("DROP ROLE IF EXISTS late, early")
 
 
+def what_a_role_gets_while_it_is_dispossessed_is_the_same_in_all_groups():
+    """The home group finds only database `a`, and waits for it. The other groups would also find `b`."""
+    cases = [("DROP OWNED BY leaver", "GRANT CREATE ON DATABASE {} TO leaver"),
+             ("REASSIGN OWNED BY leaver TO postgres", "ALTER DATABASE {} OWNER TO leaver")]
+    for name, (statement, gift) in itertools.product(("b", "c", "postgres"), cases):
+        with session("a") as a, session(name) as c, session("postgres") as observer, \
+                concurrent.futures.ThreadPoolExecutor() as pool:
+            a.query(f"CREATE ROLE leaver; {gift.format('a')}")
+            a.query(f"BEGIN; GRANT TEMP ON DATABASE a TO PUBLIC; {gift.format('b')}")
+            running = start_blocked(pool, c, statement, observer)
+            a.query("COMMIT")
+            failure = running.exception()
+            assert len(in_each_group("SELECT datdba, datacl FROM pg_database ORDER BY oid")) == 1, (name, statement)
+            assert failure is None or failure.sqlstate == "40001"
+            c.query(f"{statement}; DROP ROLE leaver")
+
+
 def databases_are_copied_renamed_and_dropped_from_any_group():
     with session("a") as a, session("b") as b:
         a.query("CREATE TEMP TABLE mine (k int)")
@@ -294,6 +312,7 @@ with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
             code_keeps_its_author_when_the_role_goes, pg_database_can_be_updated,
             the_same_role_from_two_groups_does_not_deadlock,
             a_role_that_appears_during_a_statement_stays_in_all_groups,
+            what_a_role_gets_while_it_is_dispossessed_is_the_same_in_all_groups,
             databases_are_copied_renamed_and_dropped_from_any_group,
             all_definitions_of_shared_objects_work_outside_home, sessions_follow_the_leader_of_their_group,
             the_setting_turns_the_databases_of_home_into_common_ones_and_back,

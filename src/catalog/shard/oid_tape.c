@@ -221,7 +221,9 @@ static Status note_shared_row(Ctx *cx, CatView *v, OidTape *tape, CatTableNo tab
     TRY(is_permanent_row(cx, v, table, row, &is_in_all_groups));
     tape->wrote_permanent |= is_in_all_groups;
     if (is_in_all_groups && feature_is_active(v->catalog, FEATURE_PLACED_DATABASES)) {
-        tape->digest += mix64((uint64_t)cat_table_defs[table].oid << 32 | cat_get_oid(&row[0])) + how;
+        const uint64_t digest = mix64((uint64_t)cat_table_defs[table].oid << 32 | cat_get_oid(&row[0])) + how;
+        tape->digest += digest;
+        tape->shared_digest += digest;
     }
     return ST_OK;
 }

@@ -23,6 +23,7 @@ typedef struct OidTape {
     bool wrote_permanent; /* the definition has written a catalog row of an object that is not temporary */
     bool made_temporary;  /* it has created a temporary object */
     uint64_t digest;      /* of the permanent objects that it has created and dropped, and its shared rows */
+    uint64_t shared_digest; /* of those rows alone */
 } OidTape;
 
 /* Returns whether the view takes its choices from a tape that the home group has recorded. */
@@ -51,7 +52,7 @@ STATUS catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid);
 
 /* For table.c: the kind of write that it reports to tape_note_row. */
 typedef enum TapeWrite { TAPE_INSERT, TAPE_UPDATE, TAPE_DELETE } TapeWrite;
-/* Updates the tape's `wrote_permanent`, `made_temporary` and `digest` for a catalog row that is about to be written. */
+/* Updates the tape's `wrote_permanent`, `made_temporary` and digests for a catalog row that is about to be written. */
 STATUS tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how);
 /* Does the same for a tape that is not the view's. */
 STATUS tape_note_row_in(Ctx *cx, CatView *v, OidTape *tape, CatTableNo table, const HeapValue *row, TapeWrite how);

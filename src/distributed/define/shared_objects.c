@@ -49,11 +49,27 @@ DefinitionScope definition_scope(const AstNode *tree)
 
 /* ---- running with a tape ---- */
 
-/* What the statement has done in the home group. */
-typedef struct HomeRun {
-    uint64_t digest;
+/* What the statement has done in one group, as definition_record answers it. */
+typedef struct GroupRun {
+    GroupList members;
+    uint64_t digest, shared_digest;
     Str choices;
-} HomeRun;
+} GroupRun;
+
+static Status read_record(Ctx *cx, Str record, GroupRun *out_run)
+{
+    WireReader r = {.left = record};
+    const uint32_t n = wire_take_u32(&r);
+    TRY(wire_check(cx, &r, n <= GROUPS_MAX));
+    out_run->members = (GroupList){0};
+    for (uint32_t i = 0; i < n; i++) {
+        group_list_add(&out_run->members, wire_take_u32(&r));
+    }
+    out_run->digest = wire_take_u64(&r);
+    out_run->shared_digest = wire_take_u64(&r);
+    out_run->choices = wire_take_rest(&r);
+    return wire_check(cx, &r, true);
+}
 
 /* The definition has no other groups, so whatever the statement tries to send goes nowhere. */
 static Status run_recording(Session *s, DefinitionWork *run, void *arg, StrBuf *out_record)
@@ -63,22 +79,21 @@ static Status run_recording(Session *s, DefinitionWork *run, void *arg, StrBuf *
     s->view.oid_tape = &definition.tape;
     const Status st = run(s, arg);
     s->view.oid_tape = definition.outer;
-    if (out_record != NULL) {
-        wire_put_u64(out_record, definition.tape.digest);
-        strbuf_append(out_record, definition.tape.recorded.p, definition.tape.recorded.len);
-    }
+    wire_put_u64(out_record, definition.tape.digest);
+    wire_put_u64(out_record, definition.tape.shared_digest);
+    strbuf_append(out_record, definition.tape.recorded.p, definition.tape.recorded.len);
     strbuf_done(&definition.tape.recorded);
     return st;
 }
 
-static Status run_replaying(Session *s, DefinitionWork *run, void *arg, HomeRun home)
+static Status run_replaying(Session *s, DefinitionWork *run, void *arg, const GroupRun *home)
 {
-    OidTape tape = {.replays = true, .left = home.choices}, *outer = s->view.oid_tape;
+    OidTape tape = {.replays = true, .left = home->choices}, *outer = s->view.oid_tape;
     s->view.oid_tape = &tape;
     const Status st = run(s, arg);
     s->view.oid_tape = outer;
     TRY(st);
-    return tape.left.len == 0 && tape.digest == home.digest ? ST_OK : tape_diverged(&s->cx);
+    return tape.left.len == 0 && tape.digest == home->digest ? ST_OK : tape_diverged(&s->cx);
 }
 
 Status definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer)
@@ -104,6 +119,7 @@ typedef struct SharedDefinition {
     DefinitionWork *run;
     void *arg;
     StrBuf record; /* what definition_record has answered in the home group */
+    GroupRun home; /* the same, decoded */
 } SharedDefinition;
 
 static DefineRequest request_to_record(const SharedDefinition *d)
@@ -111,11 +127,11 @@ static DefineRequest request_to_record(const SharedDefinition *d)
     return (DefineRequest){{.kind = d->step != 0 ? DEFINE_RECORD_STEP : DEFINE_RECORD, .step = d->step}, d->body, {0}};
 }
 
-static DefineRequest request_to_replay(const SharedDefinition *d, HomeRun home)
+static DefineRequest request_to_replay(const SharedDefinition *d)
 {
     const DefineHeader header = {
-        .kind = d->step != 0 ? DEFINE_STEP : DEFINE_TEXT, .step = d->step, .digest = home.digest};
-    return (DefineRequest){header, d->body, home.choices};
+        .kind = d->step != 0 ? DEFINE_STEP : DEFINE_TEXT, .step = d->step, .digest = d->home.digest};
+    return (DefineRequest){header, d->body, d->home.choices};
 }
 
 static Status keep_record(void *definition, GroupId group, Str answer)
@@ -135,42 +151,56 @@ static Status run_in_home(SharedDefinition *d)
                : definition_call(s, &(GroupList){1, {GROUP_HOME}}, CALL_WRITES, &request, keep_record, d);
 }
 
-static Status read_record(SharedDefinition *d, GroupList *out_members, HomeRun *out_home)
+/* CallAnswer. Another transaction may have committed since the home group has looked for the role's objects. */
+static Status compare_shared_rows(void *definition, GroupId group, Str record)
 {
-    WireReader r = {.left = strbuf_str(&d->record)};
-    const uint32_t n = wire_take_u32(&r);
-    TRY(wire_check(&d->session->cx, &r, n <= GROUPS_MAX));
-    *out_members = (GroupList){0};
-    for (uint32_t i = 0; i < n; i++) {
-        group_list_add(out_members, wire_take_u32(&r));
+    const SharedDefinition *d = definition;
+    GroupRun run;
+    ASSERT(group != GROUP_HOME);
+    TRY(read_record(&d->session->cx, record, &run));
+    return run.shared_digest == d->home.shared_digest ? ST_OK : tape_diverged(&d->session->cx);
+}
+
+static Status record_and_compare(SharedDefinition *d)
+{
+    Session *s = d->session;
+    StrBuf record;
+    strbuf_init(&record, &s->budget);
+    Status st = definition_record(s, d->run, d->arg, &record);
+    if (st == ST_OK) {
+        st = compare_shared_rows(d, session_group(s), strbuf_str(&record));
     }
-    out_home->digest = wire_take_u64(&r);
-    out_home->choices = wire_take_rest(&r);
-    return wire_check(&d->session->cx, &r, true);
+    strbuf_done(&record);
+    return st;
 }
 
 /* The home group may have seen the commit of a definition whose part in this group has yet to end. */
-static Status run_after_home(SharedDefinition *d, HomeRun home)
+static Status run_after_home(SharedDefinition *d)
 {
     Session *s = d->session;
     TRY(txn_await_definitions(&s->cx, s->engine->txns));
-    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, home) : run_recording(s, d->run, d->arg, NULL);
+    return d->scope == DEFINES_SHARED ? run_replaying(s, d->run, d->arg, &d->home) : record_and_compare(d);
+}
+
+static Status run_in_others(SharedDefinition *d, const GroupList *others)
+{
+    const bool replays = d->scope == DEFINES_SHARED;
+    const DefineRequest request = replays ? request_to_replay(d) : request_to_record(d);
+    return definition_call(d->session, others, CALL_WRITES, &request, replays ? NULL : compare_shared_rows, d);
 }
 
 static Status run_everywhere(SharedDefinition *d)
 {
     Session *s = d->session;
-    GroupList others;
-    HomeRun home;
     TRY(run_in_home(d));
-    TRY(read_record(d, &others, &home));
+    TRY(read_record(&s->cx, strbuf_str(&d->record), &d->home));
     if (session_group(s) != GROUP_HOME) {
-        TRY(run_after_home(d, home));
+        TRY(run_after_home(d));
     }
+    GroupList others = d->home.members;
     group_list_remove(&others, GROUP_HOME);
     group_list_remove(&others, session_group(s));
-    const DefineRequest request = d->scope == DEFINES_SHARED ? request_to_replay(d, home) : request_to_record(d);
-    return others.n > 0 ? definition_call(s, &others, CALL_WRITES, &request, NULL, NULL) : ST_OK;
+    return others.n > 0 ? run_in_others(d, &others) : ST_OK;
 }
 
 static Status run_with_record(SharedDefinition *d)
@@ -188,7 +218,7 @@ Status definition_run_shared(Session *s, const char *name, const AstNode *tree, 
     if (must_stand_alone(tree)) { /* A participant cannot tell. */
         TRY(session_prevent_block(s, name));
     }
-    return run_with_record(&(SharedDefinition){s, definition_scope(tree), 0, text, run, arg, {0}});
+    return run_with_record(&(SharedDefinition){.session = s, .scope = definition_scope(tree), .body = text, .run = run, .arg = arg});
 }
 
 /* ---- stand-ins, and DROP ROLE ---- */

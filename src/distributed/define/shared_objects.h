@@ -13,7 +13,7 @@
 typedef enum DefinitionScope {
     DEFINES_IN_DATABASE,
     DEFINES_SHARED,
-    DEFINES_BOTH, /* DROP OWNED and REASSIGN OWNED. They make no choices, so each group runs them by itself. */
+    DEFINES_BOTH, /* DROP OWNED and REASSIGN OWNED. They make no choices, so only their shared rows are compared. */
 } DefinitionScope;
 
 /* Returns which catalogs a DDL statement may change. */
@@ -48,7 +48,7 @@ STATUS definition_before_drop_role(Session *s, const AstDropRoleStmt *statement)
 
 /*
  * Serves DEFINE_RECORD or DEFINE_RECORD_STEP in a participant. It calls `run` with a tape that records, and appends the number of members,
- * their ids, the digest and the tape to `answer`.
+ * their ids, the tape's two digests and its choices to `answer`.
  */
 STATUS definition_record(Session *s, DefinitionWork *run, void *arg, StrBuf *answer);
 
