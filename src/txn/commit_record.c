@@ -22,6 +22,17 @@ int64_t commit_ts_time(Ts ts)
     return (int64_t)(ts.v >> TS_COUNTER_BITS);
 }
 
+bool change_record_table(const WalRecord *record, ObjId *out_table)
+{
+    const bool is_change =
+        record->type == HEAP_WAL_INSERT || record->type == HEAP_WAL_UPDATE || record->type == HEAP_WAL_DELETE;
+    if (!is_change || (record->flags & REC_CLR) != 0 || record->body_len < OBJECT_BODY_BYTES) {
+        return false;
+    }
+    *out_table = get_object(record->body).id;
+    return true;
+}
+
 bool commit_record_time(const WalRecord *record, int64_t *out_us)
 {
     if (!has_timestamp(record)) {

@@ -1,5 +1,5 @@
 /*
- * txn/commit_record.h: the timestamps of commit records, for code that reads the WAL outside recovery.
+ * txn/commit_record.h: the timestamps of commit records and the tables of changes, for code that reads the WAL outside recovery.
  */
 #ifndef RDB_TXN_COMMIT_RECORD_H
 #define RDB_TXN_COMMIT_RECORD_H
@@ -17,6 +17,9 @@ bool commit_record_time(const WalRecord *record, int64_t *out_us);
  * Returns the full commit timestamp of a record for which commit_record_time returns true. It increases along the WAL.
  */
 Ts commit_record_ts(const WalRecord *record);
+
+/* Extracts the table in which a transaction inserts, updates or deletes rows. Returns false for any other record. */
+bool change_record_table(const WalRecord *record, ObjId *out_table);
 
 /* Returns the wall-clock time of a timestamp, in microseconds since 1970. */
 int64_t commit_ts_time(Ts ts);

@@ -75,6 +75,10 @@ def move(name, group):
     c.settle()
 
 
+def burn_up_to(xid, database):
+    sql(f"DO $$ BEGIN WHILE txid_current() < {xid} - 1 LOOP COMMIT; END LOOP; END $$", database)
+
+
 def expect_restore(state, backup, *words):
     with restored(PROGRAM, backup, *words) as copy:
         assert not copy.path("groups").exists()
@@ -103,9 +107,6 @@ def a_restore_brings_every_database_home():
 
 def a_transaction_is_found_by_its_database():
     """An earlier transaction of another group has the same number."""
-    def burn_up_to(xid, database):
-        sql(f"DO $$ BEGIN WHILE txid_current() < {xid} - 1 LOOP COMMIT; END LOOP; END $$", database)
-
     def delete(database):
         (xid,), = sql("DELETE FROM notes WHERE id = (SELECT min(id) FROM notes) RETURNING txid_current()", database)
         return int(xid)
@@ -133,6 +134,23 @@ def a_transaction_is_found_after_a_move():
     (xid,), = sql("DELETE FROM notes WHERE id = 60 RETURNING txid_current()", "shop")
     move("shop", 2)
     expect_restore(state, FIRST, *archived(), "--before-xid", xid, "--database", "shop")
+
+
+def a_transaction_of_another_database_in_the_group_is_not_taken():
+    highest = max(int(sql("SELECT txid_current()", name)[0][0]) for name in DATABASES)
+    move("mail", 2)
+    burn_up_to(highest + 500, "mail")  # No other group has the numbers that follow.
+    state, _ = write_everywhere()
+    (deleted,), = sql("DELETE FROM notes WHERE id = 65 RETURNING txid_current()", "mail")
+    (defined,), = sql("CREATE TABLE brief (); INSERT INTO brief SELECT RETURNING txid_current()", "mail")
+    (shared,), = sql("CREATE ROLE nobody; SELECT txid_current()", "mail")
+    sql("DROP TABLE brief; DROP ROLE nobody", "mail")
+    move("mail", 3)
+    for xid in deleted, defined:
+        assert 'does not commit in database "shop"' in refusal(*archived(), "--before-xid", xid, "--database", "shop")
+    expect_restore(state, FIRST, *archived(), "--before-xid", deleted, "--database", "mail")
+    with restored(PROGRAM, FIRST, *archived(), "--before-xid", shared, "--database", "mail") as copy:
+        assert ask(copy, "SELECT to_regclass('brief'), to_regrole('nobody')", "mail") == [("brief", None)]
 
 
 def a_dump_has_each_database_once():
@@ -254,7 +272,8 @@ def the_groups_of_one_server_are_checked_and_repaired():
 
 
 SHORT = a_restore_brings_every_database_home, a_transaction_is_found_by_its_database, a_dump_has_each_database_once
-LONG = (a_transaction_is_found_after_a_move, each_stage_of_a_move_is_restored,
+LONG = (a_transaction_is_found_after_a_move, a_transaction_of_another_database_in_the_group_is_not_taken,
+        each_stage_of_a_move_is_restored,
         a_backup_within_the_change_of_owner_has_the_database_once,
         each_group_is_restored_on_a_node_of_its_own, a_node_is_checked_with_all_its_groups,
         a_prepared_transaction_keeps_its_database_until_it_ends, the_groups_of_one_server_are_checked_and_repaired,

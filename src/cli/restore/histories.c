@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "distributed/backup/backup.h"
+#include "session/replica/reads.h"
 #include "session/worker.h"
 
 /* For each table: its name, the statement that ends its history, and the one that begins it. */
@@ -70,7 +71,7 @@ Status histories_begin_again(Ctx *cx, Engine *home, const EndedHistories *ended)
         const EndedHistory *h = &ended->v[i];
         Texts none = {.budget = cx->budget};
         GroupId owner = 0;
-        TRY(restore_find_owner(cx, home, h->database, &owner));
+        TRY(engine_database_owner(cx, home, str_from(h->database), &owner));
         if (owner == GROUP_HOME) {
             TRY(run_statement(cx, home, h->database, h->statement, &none));
         } else {

@@ -50,18 +50,11 @@ Status recover_home(Ctx *cx, const Recovery *r, Restore *io_restore, RecoveredFn
     return run_engine(cx, r, &(Opening){vfs_root(r->directory), GROUP_HOME, true, io_restore}, fn, arg);
 }
 
-/* RecoveredFn. engine_close would not tell of a failure. */
-static Status take_checkpoint(void *arg, Ctx *cx, Engine *engine)
-{
-    (void)arg;
-    return engine_checkpoint(engine, cx->err);
-}
-
 /* A further group can be younger than the cluster's encryption, and have no keys yet. */
-Status recover_further_group(Ctx *cx, const Recovery *r, GroupId group, const Restore *home,
-                             RestoreCommit *out_left_out)
+Status recover_further_group(Ctx *cx, const Recovery *r, GroupId group, const Restore *home, RecoveredFn *fn, void *arg,
+                             Restore *out_own)
 {
-    ASSERT(group > GROUP_HOME);
+    ASSERT(group > GROUP_HOME && (fn != NULL || home->finds_only));
     const char *folder = arena_printf(cx->arena, BACKUP_GROUPS_FOLDER "/%" PRIu32, group);
     const char *keyring = folder != NULL ? arena_printf(cx->arena, "%s/" KEYRING_FILE, folder) : NULL;
     const char *path = keyring != NULL ? arena_printf(cx->arena, "%s/%s", vfs_root(r->directory), folder) : NULL;
@@ -73,9 +66,10 @@ Status recover_further_group(Ctx *cx, const Recovery *r, GroupId group, const Re
     TRY(restore_prepare_group(cx, home, group, path, &own));
     Status st = vfs_exists(r->directory, keyring, cx->err, &opening.takes_keys);
     if (st == ST_OK) {
-        st = run_engine(cx, r, &opening, take_checkpoint, NULL);
+        st = run_engine(cx, r, &opening, fn, arg);
     }
     vfs_free(own.archive);
-    *out_left_out = own.first_left_out;
+    own.archive = NULL;
+    *out_own = own;
     return st;
 }

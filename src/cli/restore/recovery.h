@@ -25,8 +25,11 @@ typedef Status RecoveredFn(void *arg, Ctx *cx, Engine *engine);
  * With Restore.finds_only it returns ST_END instead, and `fn` may be NULL.
  */
 STATUS recover_home(Ctx *cx, const Recovery *r, Restore *io_restore, RecoveredFn *fn, void *arg);
-/* Recovers one further group alone to the target of `home`, and sets *out_left_out to its first commit after that. */
-STATUS recover_further_group(Ctx *cx, const Recovery *r, GroupId group, const Restore *home,
-                             RestoreCommit *out_left_out);
+/*
+ * Does the same for one further group alone, with the target of `home`. The results are in *out_own, also with ST_END.
+ * Its archive is NULL.
+ */
+STATUS recover_further_group(Ctx *cx, const Recovery *r, GroupId group, const Restore *home, RecoveredFn *fn, void *arg,
+                             Restore *out_own);
 
 #endif

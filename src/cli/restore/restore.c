@@ -361,11 +361,18 @@ static Status recover(Ctx *cx, Job *job)
                                                : ST_OK;
 }
 
+/* RecoveredFn. engine_close would not tell of a failure. */
+static Status take_checkpoint(void *arg, Ctx *cx, Engine *engine)
+{
+    (void)arg;
+    return engine_checkpoint(engine, cx->err);
+}
+
 static Status recover_further(Ctx *cx, Job *job)
 {
     const Recovery recovery = begin_recovery(job);
     char begun[HISTORY_TEXT_BYTES];
-    TRY(recover_further_group(cx, &recovery, job->only, &job->restore, &(RestoreCommit){0}));
+    TRY(recover_further_group(cx, &recovery, job->only, &job->restore, take_checkpoint, NULL, &(Restore){0}));
     history_id_text(job->moment.begun, begun);
     return side_file_write(cx, job->destination.vfs, RESTORED_GROUP_FILE, str_from(begun));
 }

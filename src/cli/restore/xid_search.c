@@ -11,6 +11,7 @@
 #include "distributed/backup/backup.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
+#include "txn/commit_record.h"
 
 Restore restore_before_commit(const Restore *wanted, const RestoreCommit *commit)
 {
@@ -54,47 +55,47 @@ static Status copy_group(Ctx *cx, const XidSearch *s, const Restore *wanted, Gro
     return archive_take_keyring(cx, wanted->archive, s->label->history, s->label, s->destination->vfs);
 }
 
-/* out_commit->xid is TXN_NONE if the transaction does not commit in this group after the backup. */
-static Status find_commit(Ctx *cx, const XidSearch *s, const Restore *wanted, GroupId group, RestoreCommit *out_commit)
+/* Replaces *io_restore by that of the group, with its results. */
+static Status recover_group(Ctx *cx, const XidSearch *s, GroupId group, Restore *io_restore, RecoveredFn *fn, void *arg)
 {
     const Recovery recovery = recovery_of(s);
+    TRY(copy_group(cx, s, io_restore, group, io_restore->finds_only ? COPY_NO_PAGES : COPY_ALL));
+    const Status st = group == GROUP_HOME ? recover_home(cx, &recovery, io_restore, fn, arg)
+                                          : recover_further_group(cx, &recovery, group, io_restore, fn, arg, io_restore);
+    return st == ST_OK || st == ST_END ? st : backup_name_group(st, group, cx->err);
+}
+
+/* A commit with the wanted number. */
+typedef struct Candidate {
+    const char *database;
+    GroupCommit at; /* its xid is TXN_NONE if the group has no such commit after the backup */
+    RestoreTables tables;
+    bool fits; /* It may have been made in the database. */
+} Candidate;
+
+static Status find_commit(Ctx *cx, const XidSearch *s, const Restore *wanted, Candidate *io_candidate)
+{
     Restore r = *wanted;
     r.finds_only = true;
-    TRY(copy_group(cx, s, wanted, group, COPY_NO_PAGES));
-    const Status st = group == GROUP_HOME ? recover_home(cx, &recovery, &r, NULL, NULL)
-                                          : recover_further_group(cx, &recovery, group, &r, &r.first_left_out);
+    r.changed_table = change_record_table;
+    const Status st = recover_group(cx, s, io_candidate->at.group, &r, NULL, NULL);
     ASSERT(st != ST_OK);
     if (st != ST_END) {
-        return backup_name_group(st, group, cx->err);
+        return st;
     }
     err_clear(cx->err);
-    *out_commit = r.first_left_out.time_us >= s->label->stop_us ? r.first_left_out : (RestoreCommit){0};
+    if (r.first_left_out.time_us >= s->label->stop_us) {
+        io_candidate->at.commit = r.first_left_out;
+        io_candidate->tables = r.tables;
+    }
     return ST_OK;
 }
 
-typedef struct OwnerQuery {
-    const char *database;
-    GroupId owner;
-} OwnerQuery;
-
-/* RecoveredFn */
-static Status read_owner(void *query, Ctx *cx, Engine *home)
+/* RecoveredFn, in the candidate's group just before its commit. */
+static Status judge(void *candidate, Ctx *cx, Engine *engine)
 {
-    OwnerQuery *q = query;
-    return restore_find_owner(cx, home, q->database, &q->owner);
-}
-
-/* *out_owner is 0 if there was no such database before the commit. */
-static Status owner_before(Ctx *cx, const XidSearch *s, const Restore *wanted, const RestoreCommit *commit,
-                           GroupId *out_owner)
-{
-    const Recovery recovery = recovery_of(s);
-    Restore r = restore_before_commit(wanted, commit);
-    OwnerQuery query = {.database = s->database};
-    TRY(copy_group(cx, s, wanted, GROUP_HOME, COPY_ALL));
-    TRY(recover_home(cx, &recovery, &r, read_owner, &query));
-    *out_owner = query.owner;
-    return ST_OK;
+    Candidate *c = candidate;
+    return restore_may_have_run_in(cx, engine, c->database, &c->tables, &c->fits);
 }
 
 /* ---- all groups ---- */
@@ -123,19 +124,19 @@ static Status refuse_absent(Ctx *cx, const XidSearch *s, const Restore *wanted)
 
 static Status search_group(Ctx *cx, const XidSearch *s, const Restore *wanted, GroupId group, GroupCommit *io_found)
 {
-    GroupCommit candidate = {.group = group};
-    GroupId owner = 0;
-    TRY(find_commit(cx, s, wanted, group, &candidate.commit));
-    if (candidate.commit.xid.v != 0) {
-        TRY(owner_before(cx, s, wanted, &candidate.commit, &owner));
+    Candidate candidate = {.database = s->database, .at.group = group};
+    TRY(find_commit(cx, s, wanted, &candidate));
+    if (candidate.at.commit.xid.v != 0) {
+        Restore before = restore_before_commit(wanted, &candidate.at.commit);
+        TRY(recover_group(cx, s, group, &before, judge, &candidate));
     }
-    if (owner != group) {
+    if (!candidate.fits) {
         return ST_OK;
     }
     if (io_found->group != 0) {
-        return refuse_twins(cx, s, io_found, &candidate);
+        return refuse_twins(cx, s, io_found, &candidate.at);
     }
-    *io_found = candidate;
+    *io_found = candidate.at;
     return ST_OK;
 }
 

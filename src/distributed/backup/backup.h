@@ -109,8 +109,11 @@ STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
 /* Lists the further groups that are members at the recovery target, for a home that was restored alone. */
 STATUS restore_further_members(Ctx *cx, Engine *e, GroupList *out_members);
 
-/* Finds the group that runs the database's sessions, by this engine's catalog. It is 0 for an unknown database. */
-STATUS restore_find_owner(Ctx *cx, Engine *e, const char *database, GroupId *out_owner);
+/*
+ * Tells whether a transaction of this engine's group that has changed these tables may have run in the database. That is
+ * so if the group runs the database's sessions, unless the tables point to other databases only.
+ */
+STATUS restore_may_have_run_in(Ctx *cx, Engine *e, const char *database, const RestoreTables *tables, bool *out_may);
 typedef Status RestoredDatabaseFn(void *arg, Ctx *cx, Engine *owner, const char *database);
 /* Calls `fn` for each database of a further group in which a table has a history. The name lives in cx->arena. */
 STATUS restore_each_database_with_history(Ctx *cx, Engine *home, RestoredDatabaseFn *fn, void *arg);

@@ -1,39 +1,62 @@
 /*
  * distributed/backup/databases.c: the placed databases in a restore: which group has one at the recovery target.
  */
+#include "base/minmax.h"
 #include "catalog/shard/database_owner.h"
 #include "distributed/backup/backup_int.h"
 #include "distributed/link/hooks.h"
+#include "session/replica/reads.h"
 
 enum { LOOK_EVERY_US = 20 * 1000, RESOLVER_PATIENCE_US = 60 * 1000 * 1000 };
 
-typedef struct OwnerSearch {
-    const char *name;
-    GroupId owner;
-} OwnerSearch;
+/* ---- the database of a transaction ---- */
 
-/* EngineWork */
-static Status search_owner(void *search, Ctx *cx, CatView *v)
+typedef struct Attribution {
+    Str name;
+    const RestoreTables *tables;
+    Oid database;
+    bool is_here;
+    bool has_own_table, has_foreign_table;
+} Attribution;
+
+static Status note_storage(void *attribution, Ctx *cx, const CatRow *row)
 {
-    OwnerSearch *s = search;
+    Attribution *a = attribution;
+    const Oid database = cat_get_oid(&row->values[rdb_storage_dbid]);
+    (void)cx;
+    for (uint32_t i = 0; database != 0 && i < a->tables->n; i++) {
+        if (a->tables->v[i].v == row->values[rdb_storage_object].u64) {
+            a->has_own_table |= database == a->database;
+            a->has_foreign_table |= database != a->database;
+        }
+    }
+    return ST_OK;
+}
+
+/* EngineWork. Without placed databases all number their transactions together, and any of them may be named. */
+static Status attribute(void *attribution, Ctx *cx, CatView *v)
+{
+    Attribution *a = attribution;
     CatObject database;
     CatDatabaseOwner row;
-    TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, str_from(s->name), &database));
-    if (database.oid == 0) {
-        return ST_OK;
-    }
+    bool is_spread = false;
+    TRY(catalog_object_named(cx, v, CAT_DATABASE, 0, a->name, &database));
     TRY(catalog_database_owner(cx, v, database.oid, &row));
-    s->owner = row.owner == OWNER_NONE ? GROUP_HOME : row.owner;
+    TRY(catalog_has_placed_databases(cx, v, &is_spread));
+    a->database = database.oid;
+    a->is_here = database.oid != 0 && MAX(row.owner, GROUP_HOME) == catalog_group(v->catalog);
+    return a->is_here && is_spread ? cat_scan(cx, v, CAT_rdb_storage, note_storage, a) : ST_OK;
+}
+
+Status restore_may_have_run_in(Ctx *cx, Engine *e, const char *database, const RestoreTables *tables, bool *out_may)
+{
+    Attribution a = {.name = {database, utf8_clip(database, strlen(database), CAT_NAME_MAX)}, .tables = tables};
+    TRY(engine_transact(cx, e, attribute, &a, NULL));
+    *out_may = a.is_here && (a.has_own_table || !a.has_foreign_table);
     return ST_OK;
 }
 
-Status restore_find_owner(Ctx *cx, Engine *e, const char *database, GroupId *out_owner)
-{
-    OwnerSearch search = {.name = database};
-    TRY(engine_transact(cx, e, search_owner, &search, &(Lsn){0}));
-    *out_owner = search.owner;
-    return ST_OK;
-}
+/* ---- owners ---- */
 
 /* EngineWork */
 static Status count_away(void *out_count, Ctx *cx, CatView *v)
@@ -58,7 +81,7 @@ static Status await_ownership(Ctx *cx, Engine *e, GroupId group, const char *dat
 {
     for (const int64_t until_us = os_monotonic_us() + RESOLVER_PATIENCE_US; os_monotonic_us() < until_us;) {
         GroupId owner = 0;
-        TRY(restore_find_owner(cx, e, database, &owner));
+        TRY(engine_database_owner(cx, e, str_from(database), &owner));
         if (owner == group) {
             return ST_OK;
         }
@@ -72,7 +95,7 @@ Status restore_engine_of_database(Ctx *cx, Engine *home, const char *database, E
 {
     GroupId owner = 0;
     Engine *e = home;
-    TRY(restore_find_owner(cx, home, database, &owner));
+    TRY(engine_database_owner(cx, home, str_from(database), &owner));
     if (owner > GROUP_HOME) {
         e = local_groups_engine(home, owner);
         ASSERT(e != NULL); /* a restore opens all members */

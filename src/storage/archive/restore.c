@@ -54,6 +54,21 @@ static void note_extents(Search *search, const WalRecord *rec)
     }
 }
 
+static void note_table(Restore *r, const WalRecord *rec)
+{
+    RestoreTables *tables = &r->tables;
+    ObjId table;
+    if (rec->txn.v != r->xid.v || tables->n == ARRAY_LEN(tables->v) || !r->changed_table(rec, &table)) {
+        return;
+    }
+    for (uint32_t i = 0; i < tables->n; i++) {
+        if (tables->v[i].v == table.v) {
+            return;
+        }
+    }
+    tables->v[tables->n++] = table;
+}
+
 static bool is_beyond(const Restore *r, const WalRecord *rec, const RestoreCommit *commit)
 {
     switch (r->target) {
@@ -87,6 +102,9 @@ static Status look_at(void *arg, Ctx *cx, const WalRecord *rec)
         return ST_END;
     }
     r->last_restored = commit.xid.v != 0 ? commit : r->last_restored;
+    if (r->finds_only) {
+        note_table(r, rec);
+    }
     note_extents(search, rec);
     search->end = rec->end;
     return ST_OK;

@@ -25,6 +25,12 @@ typedef struct RestoreCommit {
     Ts ts; /* with Restore.commit_ts */
 } RestoreCommit;
 
+/* The first tables that a transaction has changed, as far as the log shows them. */
+typedef struct RestoreTables {
+    uint32_t n;
+    ObjId v[32];
+} RestoreTables;
+
 typedef struct Restore {
     Vfs *archive;      /* NULL = none */
     HistoryId history; /* to follow; 0 = the backup's own */
@@ -42,12 +48,14 @@ typedef struct Restore {
     /* Is the record a commit, and when was it made? Storage does not know the records of transactions. */
     bool (*commit_time)(const WalRecord *record, int64_t *out_us);
     Ts (*commit_ts)(const WalRecord *record); /* of a commit; may be NULL */
+    bool (*changed_table)(const WalRecord *record, ObjId *out_table); /* with finds_only */
 
     /* Results. */
     Lsn reached;
     int64_t complete_us;         /* for RESTORE_TO_END: the backup and the archive have all commits up to this time */
     RestoreCommit last_restored; /* among those that were replayed */
     RestoreCommit first_left_out;
+    RestoreTables tables; /* of `xid`, with finds_only */
 } Restore;
 
 #endif
