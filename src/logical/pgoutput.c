@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "feed/format.h"
 #include "session/client_text.h"
+#include "settings/compatibility.h"
 #include "types/io.h"
 
 enum { ROUTES_MAX = 4096, TRUNCATE_CASCADE = 1, TRUNCATE_RESTART_IDENTITY = 2 };
@@ -246,6 +247,12 @@ static Status announce(Decoder *d, const Route *route, const FeedTable *table)
 /* ---- rows ---- */
 
 /* The protocol marks each value as binary or text, so one that has no binary form is sent as text. */
+static bool may_send_binary(const Decoder *d, const FeedColumn *column)
+{
+    return !column->has_text || type_is_enum(column->value_type.oid) ||
+           setting_has_behavior(d->session->settings, BEHAVIOR_binary_user_types);
+}
+
 static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, unsigned column)
 {
     const Pgoutput *p = d->state;
@@ -254,7 +261,7 @@ static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, 
     strbuf_putc(&d->message, '\0'); /* The mark and the length are filled in when they are known. */
     put_be32(&d->message, 0);
     const size_t start = d->message.len;
-    if (p->options.binary) {
+    if (p->options.binary && may_send_binary(d, &table->columns[column])) {
         TRY(feed_value_binary(&d->fx, table, row, column, &d->message, &is_binary));
     }
     if (!is_binary) {

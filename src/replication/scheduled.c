@@ -18,6 +18,7 @@
 #include "s3/location.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
+#include "settings/compatibility.h"
 #include "storage/archive/archiver.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -145,6 +146,9 @@ static void follow_places(Turn *t)
 static bool may_be_mounted(const Turn *t)
 {
     const Str directory = setting(t, SETTING_backup_directory).s;
+    if (!level_number_has_behavior(setting(t, SETTING_compatibility_level).i, BEHAVIOR_required_mounts)) {
+        return false;
+    }
     return directory.len > 0 && !s3_is_address(directory) && (directory.p[0] == '/' || t->engine->replica == NULL);
 }
 

@@ -5,6 +5,7 @@
 #include "catalog/extension/available.h"
 #include "catalog/extension/members.h"
 #include "catalog/objects/extension.h"
+#include "sysinfo/behavior.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* A column's value, which `room` holds; NULL for NULL. */
@@ -23,6 +24,15 @@ static Status directory_of(FnCtx *fx, const char **out_path)
                                                   : ST_OK;
 }
 
+static Status find_control(FnCtx *fx, const char *directory, Str name, ExtensionControl *out)
+{
+    SysRow r;
+    bool newer_ones_hide = false;
+    TRY(sys_begin(fx, &r));
+    TRY(sys_has_behavior(&r, BEHAVIOR_newer_extensions, &newer_ones_hide));
+    return extension_control(fx->cx, directory, name, newer_ones_hide, out);
+}
+
 /* ---- what is available ---- */
 
 typedef Status ControlRows(FnCtx *fx, SrfState *state, const ExtensionControl *control);
@@ -35,7 +45,7 @@ static Status each_control(FnCtx *fx, SrfState *state, ControlRows *rows)
     TRY(extension_names(fx->cx, directory, &names));
     for (uint32_t i = 0; i < names.n; i++) {
         ExtensionControl control;
-        TRY(extension_control(fx->cx, directory, str_from(names.v[i]), &control));
+        TRY(find_control(fx, directory, str_from(names.v[i]), &control));
         TRY(control.name != NULL ? rows(fx, state, &control) : ST_OK);
     }
     return ST_OK;
@@ -125,7 +135,7 @@ static Status update_paths(FnCtx *fx, SrfState *state, const void *const *values
     ExtensionControl control;
     ExtensionVersions versions;
     TRY(directory_of(fx, &directory));
-    TRY(extension_control(fx->cx, directory, name, &control));
+    TRY(find_control(fx, directory, name, &control));
     if (control.name == NULL) {
         return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "extension \"%.*s\" is not available", (int)name.len,
                        name.p);

@@ -122,6 +122,31 @@ def an_earlier_level_names_no_frames():
         assert list(rustdb.analysis.read(c._session, "table sale", None, scope).types) == ["n"]
 
 
+def at_an_earlier_level_a_failure_aborts_the_transaction():
+    with ENGINE.connect() as c:
+        c.execute("set compatibility_level = '0.5'; create temp table sale (n int)")
+        c.commit()
+        frame = read(c, "select 1 other")
+        for call in lambda: read(c, "select shpo"), lambda: c.load("sale", frame):
+            c.execute("insert into sale values (1)")
+            with raises(rustdb.ProgrammingError):
+                call()
+            with raises(rustdb.DatabaseError):
+                c.commit()
+            assert one(c, "select count(*) from sale") == 0
+
+
+def an_earlier_level_adjusts_no_times():
+    with ENGINE.connect(autocommit=True) as c:
+        c.execute("set compatibility_level = '0.5'")
+        with raises(rustdb.DataError):
+            read(c, "select 'infinity'::date")
+        pa = optional("pyarrow")
+        with raises(rustdb.DataError, "nanoseconds"):
+            c.load("t", pa.table({"at": pa.array([1], pa.timestamp("ns"))}), schema="pg_temp")
+        assert one(c, "select to_regclass('pg_temp.t')") is None
+
+
 def infinite_times_become_the_ends_of_pythons_range():
     optional("pandas"), optional("polars")
     sql = ("select v::date d, v::timestamp t, v::timestamptz z, v::interval i, array[v::date] a"
@@ -169,5 +194,6 @@ def money_and_vectors_are_numbers_on_request():
 run(a_failure_undoes_only_its_own_call, an_interrupt_undoes_only_its_own_call, a_text_may_still_control_its_transaction,
     a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies,
     a_query_names_frames_in_variables, an_earlier_level_names_no_frames,
+    at_an_earlier_level_a_failure_aborts_the_transaction, an_earlier_level_adjusts_no_times,
     infinite_times_become_the_ends_of_pythons_range, nanoseconds_are_rounded_with_a_warning,
     money_and_vectors_are_numbers_on_request)

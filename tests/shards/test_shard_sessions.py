@@ -14,8 +14,9 @@ import tempfile
 
 import tap
 import web
-from answers import expect, fails, one, rows, start_blocked
+from answers import expect, fails, one, rows, sqlstate, start_blocked
 from cluster import Cluster, wait_until
+from logins import coming_from
 from shard_twins import SMALL, outcome, twins
 
 POOL = concurrent.futures.ThreadPoolExecutor(2)
@@ -228,6 +229,15 @@ def a_session_ends_with_what_it_has_in_home():
         expect(other, f"select v >= 0 from t where k = {KEYS[2]}", "t")
 
 
+def each_group_counts_its_own_failed_logins():
+    def log_in(route):
+        return sqlstate(lambda: LEADERS[2].connect("nobody", cluster_route=route))
+
+    with coming_from("127.0.0.9"):
+        wait_until(lambda: log_in("any") == "08004", "a ban in group 2")
+        assert log_in("local") in ("28000", "28P01")
+
+
 def find_leaders(c):
     found = dict(row.split("|") for row in rows(c, "select node, group_id from rustdb_replicas where role = 'leader'"))
     return len(found) == 3 and {int(found[str(node.node_id())]): node for node in CLUSTER.nodes}
@@ -249,4 +259,5 @@ with tempfile.TemporaryDirectory() as FAULTS:
                 a_notification_shares_the_fate_of_its_commit,
                 reference_tables_change_from_any_group, a_reference_row_is_locked_in_home_by_its_key,
                 transition_tables_need_a_session_in_the_group_of_their_table,
+                each_group_counts_its_own_failed_logins,
                 a_follower_of_home_reads_the_commits_of_all_groups, a_session_ends_with_what_it_has_in_home)

@@ -54,6 +54,7 @@ wire_scripts = [
   'test_large_results',
   'test_large_transactions',
   'test_ledger',
+  'test_level_0_5',
   'test_ctids',
   'test_frozen',
   'test_shrinking',

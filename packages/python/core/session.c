@@ -248,12 +248,13 @@ static PyObject *state(Session *s, PyObject *Py_UNUSED(args))
     return PyUnicode_FromStringAndSize(&letter, 1);
 }
 
-static PyObject *has_native_frames(Session *s, PyObject *Py_UNUSED(args))
+static PyObject *has_behavior(Session *s, PyObject *args)
 {
-    if (!session_enter(s, NULL)) {
+    const char *name = NULL;
+    if (!PyArg_ParseTuple(args, "s", &name) || !session_enter(s, NULL)) {
         return NULL;
     }
-    const int has = rdb_has_behavior(s->conn, "native_frames");
+    const int has = rdb_has_behavior(s->conn, name);
     session_leave(s);
     return PyBool_FromLong(has);
 }
@@ -347,7 +348,7 @@ static PyMethodDef methods[] = {
     {"parameter_types", (PyCFunction)session_parameter_types, METH_O, "(sql) -> OIDs, or None if it is not valid"},
     {"loaders", (PyCFunction)loaders, METH_NOARGS, "() -> a dict, which may be changed before the first statement"},
     {"state", (PyCFunction)state, METH_NOARGS, "() -> 'I', 'T' or 'E'"},
-    {"has_native_frames", (PyCFunction)has_native_frames, METH_NOARGS, "() -> bool, by compatibility_level"},
+    {"has_behavior", (PyCFunction)has_behavior, METH_VARARGS, "(name) -> bool, by compatibility_level"},
     {"end", (PyCFunction)end, METH_O, "(commits) -> the state before"},
     {"set_autocommit", (PyCFunction)set_autocommit, METH_O, "(bool)"},
     {"has_autocommit", (PyCFunction)has_autocommit, METH_NOARGS, NULL},

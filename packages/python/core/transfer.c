@@ -139,7 +139,7 @@ PyObject *session_load(Session *s, PyObject *args)
     PyObject *sql = PyObject_CallNoArgs(make_sql);
     rdb_stmt *stmt = sql != NULL ? statement_prepare(s, sql) : NULL;
     Py_XDECREF(sql);
-    rdb_adjust_arrow(stmt, 1);
+    rdb_adjust_arrow(stmt, rdb_has_behavior(s->conn, "adjusted_times"));
     const bool is_done = stmt != NULL && answer_is_done(IN_ENGINE(s, rdb_insert_arrow(stmt, stream)));
     const long long count = rdb_row_count(stmt), rounded = rdb_adjust_arrow(stmt, 0);
     statement_free(stmt);

@@ -52,7 +52,7 @@ def showing(notices: collections.deque[str]) -> Iterator[None]:
 
 
 def fetch(session: Any, sql: str, parameters: Parameters | None) -> Result:
-    frame, columns, infinities = session.frame(sql, parameters, True)
+    frame, columns, infinities = session.frame(sql, parameters, session.has_behavior("adjusted_times"))
     result = Result(frame, dict(zip(frames.distinct(columns[::2]), columns[1::2])), {}, {}, infinities)
     for name, oid in result.types.items():
         if oid == TIMESTAMPTZ:

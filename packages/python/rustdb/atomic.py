@@ -1,4 +1,4 @@
-"""Calls whose failure undoes only their own statements, and leaves the transaction usable."""
+"""Calls whose failure undoes only their own statements, and leaves the transaction usable, from level 0.6 on."""
 import re
 from collections.abc import Callable
 from typing import Any, TypeVar
@@ -49,7 +49,10 @@ def as_first(session: Any, work: Callable[[], T], needs_block: bool) -> T:
 def run(session: Any, work: Callable[[], T], needs_block: bool = False) -> T:
     """With `needs_block`, several statements take effect together also under autocommit."""
     def alone() -> T:
-        return as_first(session, work, needs_block) if session.state() == "I" else in_savepoint(session, work)
+        is_first = session.state() == "I"
+        if not session.has_behavior("undone_calls") and not (is_first and needs_block):
+            return work()
+        return as_first(session, work, needs_block) if is_first else in_savepoint(session, work)
 
     result: T = session.call_alone(alone)
     return result

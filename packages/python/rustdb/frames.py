@@ -29,7 +29,7 @@ def distinct(names: tuple[str, ...]) -> Iterator[str]:
 def read(session: Any, sql: str, parameters: Parameters | None, library: str) -> Any:
     """Gives an Arrow stream with the names and types that the library can work with."""
     frame, columns, _ = session.frame(sql, parameters)
-    if not session.has_native_frames():
+    if not session.has_behavior("native_frames"):
         return frame
     is_polars = library == "polars"  # It has neither intervals nor decimals of 256 bits.
     for number, (name, oid) in enumerate(zip(distinct(columns[::2]), columns[1::2])):

@@ -10,7 +10,6 @@ from .statement import quoted
 
 T = TypeVar("T")
 MISSING_TABLE = re.compile(r'relation "(.*)" does not exist')
-LEVELS_WITHOUT_NAMED_FRAMES = ("0.3", "0.4", "0.5")
 
 
 def of_caller() -> Mapping[str, Any]:
@@ -32,12 +31,6 @@ def find(variables: Mapping[str, Any], name: str) -> Any:
     return found[0] if len(found) == 1 else None
 
 
-def may_name_frames(session: Any) -> bool:
-    """A program of an earlier release may rely on the error to learn that it has yet to load the frame of that name."""
-    (level,), = atomic.run(session, lambda: list(session.execute("SHOW compatibility_level", None)))
-    return level not in LEVELS_WITHOUT_NAMED_FRAMES
-
-
 def load_temporary(session: Any, name: str, frame: Any) -> None:
     loading.load(session, name, frame, "pg_temp", replaces=True)
     session.execute(f"ANALYZE pg_temp.{quoted(name)}", None)
@@ -45,13 +38,15 @@ def load_temporary(session: Any, name: str, frame: Any) -> None:
 
 def run(session: Any, variables: Mapping[str, Any], query: Callable[[], T], loaded: frozenset[str] = frozenset()) -> T:
     """Runs the query atomically. If it lacks a table that a frame is named after, it runs again with a copy of that."""
+    if not session.has_behavior("named_frames"):  # A program may rely on the error to learn that it must load the frame.
+        return atomic.run(session, query)
     try:
         return atomic.run(session, query)
     except errors.ProgrammingError as error:
         missing = MISSING_TABLE.fullmatch(error.message)
         name = missing[1] if missing else ""
         frame = None if not name or name in loaded else find(variables, name)
-        if frame is None or not may_name_frames(session):
+        if frame is None:
             raise
 
     def with_copy() -> T:

@@ -37,8 +37,10 @@ STATUS extension_check_name(Error *err, const char *what, Str name);
 /*
  * Reads the primary control file of an extension, or describes a built-in one. out->name is NULL if there is no such
  * extension. An invalid control file fails with 42601 or 22023, naming the file and the line.
+ * Without `newer_ones_hide` (BEHAVIOR_newer_extensions), a file that names no library takes precedence over a built-in
+ * extension that release 0.5 lacked.
  */
-STATUS extension_control(Ctx *cx, const char *directory, Str name, ExtensionControl *out);
+STATUS extension_control(Ctx *cx, const char *directory, Str name, bool newer_ones_hide, ExtensionControl *out);
 /* Copies `primary` to *out, and applies the secondary control file of the version if there is one. */
 STATUS extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version,
                                     ExtensionControl *out);

@@ -260,22 +260,33 @@ static Status describe_built_in(Ctx *cx, const Extension *x, ExtensionControl *o
     return x->requires != NULL ? read_list(cx, str_from(x->requires), &out->requires) : ST_OK;
 }
 
-Status extension_control(Ctx *cx, const char *directory, Str name, ExtensionControl *out)
+/* Leaves out->name NULL if there is no such file. */
+static Status read_primary(Ctx *cx, const char *directory, Str name, ExtensionControl *out)
 {
-    const Extension *x = extension_named(name);
     Str text = {0};
-    if (x != NULL) {
-        return describe_built_in(cx, x, out);
-    }
     TRY(extension_check_name(cx->err, "extension", name));
     const char *file = arena_printf(cx->arena, "%.*s.control", (int)name.len, name.p);
-    TRY(directory != NULL ? read_file(cx, directory, file, &text) : ST_OK);
+    if (directory != NULL) {
+        TRY(read_file(cx, directory, file, &text));
+    }
     *out = (ExtensionControl){.scripts = directory, .needs_superuser = true};
     if (text.p == NULL) {
         return ST_OK;
     }
     TRY(copy_text(cx, name, &out->name));
     return parse_control(cx, file, text, false, out);
+}
+
+Status extension_control(Ctx *cx, const char *directory, Str name, bool newer_ones_hide, ExtensionControl *out)
+{
+    enum { FORMAT_OF_RELEASE_0_5 = 6 };
+    const Extension *x = extension_named(name);
+    if (x != NULL && (newer_ones_hide || x->format <= FORMAT_OF_RELEASE_0_5)) {
+        return describe_built_in(cx, x, out);
+    }
+    TRY(read_primary(cx, directory, name, out));
+    const bool has_usable_file = out->name != NULL && out->module_pathname == NULL;
+    return x == NULL || has_usable_file ? ST_OK : describe_built_in(cx, x, out);
 }
 
 Status extension_control_of_version(Ctx *cx, const ExtensionControl *primary, const char *version,

@@ -11,6 +11,7 @@
 #include "cli/log/collector.h"
 #include "cli/log/postgres_format.h"
 #include "os/thread.h"
+#include "settings/compatibility.h"
 
 typedef enum FormatWord { FORMAT_TEXT, FORMAT_JSON, FORMAT_POSTGRESQL, FORMAT_AUTO } FormatWord; /* of log_format */
 
@@ -110,12 +111,14 @@ static bool is_set(ServerSettings *s, SettingId id)
     return server_setting_source(s, id) != SETTING_FROM_DEFAULT;
 }
 
-/* Returns the value of log_format, or the data directory's own default. `home` is NULL before there is an engine. */
+/* Returns the value of log_format, or the default of the data directory or level. `home` is NULL before there is an engine. */
 static FormatWord format_word(const LogOutput *out, ServerSettings *s, const LogHome *home)
 {
     const FormatWord word = (FormatWord)server_setting(s, SETTING_log_format).i;
     const bool may_be_upgraded = home != NULL ? home->keeps_own_format : !out->is_for_new_directory;
-    return may_be_upgraded && !is_set(s, SETTING_log_format) ? FORMAT_TEXT : word;
+    const bool has_earlier_level =
+        !level_number_has_behavior(server_setting(s, SETTING_compatibility_level).i, BEHAVIOR_postgres_logs);
+    return (may_be_upgraded || has_earlier_level) && !is_set(s, SETTING_log_format) ? FORMAT_TEXT : word;
 }
 
 /* A word that is not known stands for stderr, so that no message is lost. */

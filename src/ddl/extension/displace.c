@@ -7,13 +7,16 @@
 #include "ddl/extension/extension.h"
 #include "ddl/routine/routine_ddl.h"
 
-static bool is_in_supplement(const Extension *x, Oid routine, Str name)
+static bool came_later(const Extension *x, Oid routine, Str name)
 {
-    const ExtensionSupplement *s = x != NULL ? x->supplement : NULL;
-    if (s == NULL) {
-        return false;
+    if (fn_by_oid(routine) != NULL) {
+        return extension_supplements(routine);
     }
-    return fn_by_oid(routine) != NULL ? extension_supplements(routine) : str_eq(name, str_from(s->script_function));
+    bool is_listed = false;
+    for (const char *const *later = x != NULL ? x->later_functions : NULL; later != NULL && *later != NULL; later++) {
+        is_listed |= str_eq(name, str_from(*later));
+    }
+    return is_listed;
 }
 
 /* Others call the extension's routines, so only a role that could drop the extension may put other code in their place. */
@@ -39,7 +42,7 @@ Status extension_displace_routine(Ddl *d, Oid routine, Str name, bool *out_is_go
     }
     TRY(catalog_extension_name(d->cx, d->v, extension, &extension_name));
     TRY(owns_extension(d, extension, &owns));
-    if (!owns || !is_in_supplement(extension_named(str_from(extension_name)), routine, name)) {
+    if (!owns || !came_later(extension_named(str_from(extension_name)), routine, name)) {
         return ST_OK;
     }
     TRY(object_lock(d, &ROUTINE_CLASS, routine, LOCK_ACCESS_EXCLUSIVE));

@@ -15,6 +15,7 @@ typedef struct ExtensionRow {
     Oid owner, schema;
     bool is_relocatable;
     bool adds_supplement; /* writing the row also adds the functions of a built-in extension's supplement */
+    bool hides_built_in;  /* it comes from files, although a built-in extension has its name */
     Str name, version, comment;
     Oid *required;
     uint32_t n_required;
@@ -39,8 +40,8 @@ STATUS extension_run_script(Ddl *d, const ExtensionControl *control, const Exten
 STATUS extension_run_supplement(Ddl *d, const ExtensionControl *control, const ExtensionRow *row, Oid role);
 
 /*
- * Drops an existing routine whose signature a new one is about to take, if it belongs to an extension's supplement and
- * the current role owns that extension. Fails with 2BP01 if an object uses the routine.
+ * Drops an existing routine whose signature a new one is about to take, if a later release has added it to an
+ * extension and the current role owns that extension. Fails with 2BP01 if an object uses the routine.
  */
 STATUS extension_displace_routine(Ddl *d, Oid routine, Str name, bool *out_is_gone);
 

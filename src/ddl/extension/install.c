@@ -8,6 +8,7 @@
 #include "ddl/routine/routine_ddl.h"
 #include "os/thread.h"
 #include "session/statement/script.h"
+#include "settings/compatibility.h"
 #include "types/opclass/opclass.h"
 #include "session/engine/part.h"
 
@@ -24,7 +25,7 @@ Status extension_find_control(Ddl *d, Str name, ExtensionControl *out)
 {
     const char *directory = NULL;
     TRY(script_directory(d->s, d->cx, &directory));
-    TRY(extension_control(d->cx, directory, name, out));
+    TRY(extension_control(d->cx, directory, name, setting_has_behavior(d->s->settings, BEHAVIOR_newer_extensions), out));
     if (out->name != NULL) {
         const int format = out->built_in != NULL ? out->built_in->format : feature_format(FEATURE_EXTENSION_SCRIPTS);
         return catalog_require_format(d->v->catalog, format, "extension", out->name, d->cx->err);
@@ -256,6 +257,7 @@ static Status create(Install *x, Str given_version)
     }
     TRY(extension_control_of_version(d->cx, &x->control, path.v[0], &first));
     x->row = (ExtensionRow){.owner = built_in != NULL && built_in->is_resident ? OID_ADMIN : d->s->role,
+                            .hides_built_in = built_in == NULL && extension_named(str_from(first.name)) != NULL,
                             .name = str_from(first.name),
                             .comment = str_from(first.comment != NULL ? first.comment : "")};
     TRY(choose_schema(x, &first));

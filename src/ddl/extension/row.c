@@ -15,17 +15,24 @@ typedef struct Configuration {
     Str tables, conditions;
 } Configuration;
 
-enum { ROW_IS_RELOCATABLE = 1, ROW_ADDS_SUPPLEMENT = 2 }; /* on the tape */
+enum { ROW_IS_RELOCATABLE = 1, ROW_ADDS_SUPPLEMENT = 2, ROW_HIDES_BUILT_IN = 4 }; /* on the tape */
 
 static HeapValue array_or_null(Str bytes)
 {
     return bytes.len > 0 ? cat_str(bytes) : heap_null();
 }
 
+static bool is_usable(const Ddl *d, const Extension *built_in)
+{
+    return built_in != NULL && built_in->format <= catalog_active_format(d->v->catalog);
+}
+
 static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
 {
-    const uint32_t flags =
-        (io->is_relocatable ? ROW_IS_RELOCATABLE : 0U) | (io->adds_supplement ? ROW_ADDS_SUPPLEMENT : 0U);
+    /* Release 0.5 would take any flag for ROW_IS_RELOCATABLE. insert_row needs none while the format is its. */
+    const bool tells_of_hiding = io->hides_built_in && is_usable(d, extension_named(io->name));
+    const uint32_t flags = (io->is_relocatable ? ROW_IS_RELOCATABLE : 0U) |
+                           (io->adds_supplement ? ROW_ADDS_SUPPLEMENT : 0U) | (tells_of_hiding ? ROW_HIDES_BUILT_IN : 0U);
     uint32_t numbers[] = {io->oid, io->owner, io->schema, flags};
     Str required = {(const char *)io->required, io->n_required * sizeof *io->required};
     Str *const texts[] = {
@@ -42,6 +49,7 @@ static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
                          .schema = numbers[2],
                          .is_relocatable = (numbers[3] & ROW_IS_RELOCATABLE) != 0,
                          .adds_supplement = (numbers[3] & ROW_ADDS_SUPPLEMENT) != 0,
+                         .hides_built_in = (numbers[3] & ROW_HIDES_BUILT_IN) != 0,
                          .name = io->name,
                          .version = io->version,
                          .comment = io->comment,
@@ -52,7 +60,8 @@ static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
 
 static Status insert_row(Ddl *d, ExtensionRow *io)
 {
-    const Extension *built_in = extension_named(io->name);
+    const Extension *named = extension_named(io->name);
+    const Extension *built_in = !io->hides_built_in && is_usable(d, named) ? named : NULL;
     TRY(ddl_keep_role(d, io->owner));
     TRY(catalog_draw_oid(d->cx, d->v, &io->oid));
     const CatAddress address = {CLASS_EXTENSION, io->oid, 0};

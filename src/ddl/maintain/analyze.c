@@ -23,10 +23,12 @@
 #include "catalog/statistics/row_sample.h"
 #include "catalog/upgrade/features.h"
 #include "ddl/ddl_int.h"
+#include "ddl/routine/routine_ddl.h"
 #include "distributed/samples.h"
 #include "lock/give_way.h"
 #include "plan/shard/split.h"
 #include "session/engine/table_counts.h"
+#include "settings/compatibility.h"
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
 #include "txn/freeze/freeze.h"
@@ -555,11 +557,31 @@ static Status read_target(Ddl *d, Oid relation, int16_t attnum, uint32_t *out)
     return ST_OK;
 }
 
+/* A user's function may fail in this session although it has worked for the index, as under another search path. */
+static Status may_evaluate(Ddl *d, const CatIndex *x, bool *out_may)
+{
+    CatDependency *on = NULL;
+    uint32_t n = 0;
+    if (!setting_has_behavior(d->s->settings, BEHAVIOR_analyzed_routines)) {
+        TRY(catalog_dependencies(d->cx, d->v, (CatAddress){CLASS_RELATION, x->oid, 0}, &on, &n));
+    }
+    bool uses_code = false;
+    for (uint32_t i = 0; i < n; i++) {
+        const CatAddress used = on[i].object;
+        uses_code |= used.oid >= OID_FIRST_NORMAL && (used.class_id == CLASS_FUNCTION || used.class_id == CLASS_OPERATOR);
+    }
+    *out_may = !uses_code;
+    return ST_OK;
+}
+
 /* Sets *out to 0 for a key that gets no statistics. The expression of an invalid index may be the one that fails. */
 static Status read_key_target(Ddl *d, const CatIndex *x, unsigned key, uint32_t *out)
 {
     *out = 0;
-    const bool is_described = x->columns[key].attnum == 0 && x->valid && x->stale_icu == 0 && describes_contents(d);
+    bool is_described = x->columns[key].attnum == 0 && x->valid && x->stale_icu == 0 && describes_contents(d);
+    if (is_described) {
+        TRY(may_evaluate(d, x, &is_described));
+    }
     return is_described ? read_target(d, x->oid, (int16_t)(key + 1), out) : ST_OK;
 }
 

@@ -26,7 +26,9 @@ uint64_t engine_credentials_version(Engine *e)
 
 Bans *engine_bans(Engine *e)
 {
-    return e->cluster != NULL && e->cluster->bans != NULL ? e->cluster->bans : &e->credentials.bans;
+    const bool is_shared = e->cluster != NULL && e->cluster->bans != NULL &&
+                           server_setting(e->settings, SETTING_cluster_spread_databases).i != 0;
+    return is_shared ? e->cluster->bans : &e->credentials.bans;
 }
 
 HashGate *engine_hash_gate(Engine *e)

@@ -16,7 +16,10 @@
  */
 uint64_t engine_credentials_version(Engine *e);
 
-/* Returns the table of clients that are banned after failed logins. The engines of a node share one. */
+/*
+ * Returns the table of clients that are banned after failed logins. With cluster_spread_databases, the engines of a node
+ * share one.
+ */
 Bans *engine_bans(Engine *e);
 
 /* Returns the engine's limiter of concurrent password hashing. */

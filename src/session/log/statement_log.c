@@ -379,7 +379,8 @@ void session_log_error(Session *s)
     }
     Error shown;
     copy_shown(s, &s->error, &shown);
-    s->own->log.has_logged_end = session_ends_with(shown.status);
+    /* In the formats text and json, FATAL marks a fault of the server. */
+    s->own->log.has_logged_end = session_ends_with(shown.status) && log_is_postgres(s->engine->log);
     LogRecord record = log_record_of_error(s->own->log.has_logged_end ? LOG_FATAL : LOG_ERROR, &shown);
     ErrorContext context;
     record.context = err_context_with_query(&shown, &context);

@@ -11,6 +11,7 @@
 #include "catalog/upgrade/features.h"
 #include "session/access/code_privileges.h"
 #include "session/access/restoring.h"
+#include "session/auth/credentials.h"
 #include "session/cluster/distribution.h"
 #include "session/core.h"
 #include "session/engine/defaults.h"
@@ -193,6 +194,7 @@ void facts_from_settings(Session *s)
     stats_read_settings(s);
     restoring_follow_settings(s);
     code_privileges_follow_settings(s);
+    s->sys.bans = engine_bans(s->engine);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);
     copy_cut(own->activity.application, sizeof own->activity.application, application);

@@ -17,6 +17,7 @@
 #include "session/plan_cache/plan_tables.h"
 #include "session/plan_cache/validation.h"
 #include "session/statement/loop_prefetch.h"
+#include "settings/compatibility.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -277,6 +278,13 @@ static Status keep_values(Session *s, Portal *p, const SessionValue *values, uin
     return ST_OK;
 }
 
+/* A simple query has no values. Below level 0.6 it is planned all the same, and fails if it comes to read one. */
+static bool lacks_parameter(const Session *s, const Plan *plan, const Statement *of)
+{
+    return !plan->has_variables && plan->logical->n_params > of->n_params &&
+           (of->n_params > 0 || setting_has_behavior(s->settings, BEHAVIOR_required_parameters));
+}
+
 Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const SessionValue *values, AstNode *query,
                             const GivenRelations *over)
 {
@@ -288,7 +296,7 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
         p->plan = NULL;
         TRY(plan_new_unlocked(s, query, of->source->text, of->params, of->n_params, over, known, &p->plan));
         TRY(plan_may_run(s, p->plan));
-        if (!p->plan->has_variables && p->plan->logical->n_params > of->n_params) { /* a simple query has no values */
+        if (lacks_parameter(s, p->plan, of)) {
             return err_set(&s->error, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", p->plan->logical->n_params);
         }
         const bool has_params = of->n_params > 0 || p->plan->has_variables;

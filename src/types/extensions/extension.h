@@ -82,8 +82,6 @@ typedef struct ExtensionSupplement {
     const Oid *functions; /* rows of the extension's list; a database gets either all of them or none */
     uint32_t n_functions;
     const char *script;
-    const char
-        *script_function; /* the name of the functions that the script creates, which do not depend on each other */
 } ExtensionSupplement;
 
 typedef struct Extension {
@@ -100,6 +98,7 @@ typedef struct Extension {
     const char *requires;                    /* as in a control file; NULL = nothing */
     const char *script;                      /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
     const ExtensionSupplement *supplement;   /* NULL = none */
+    const char *const *later_functions;      /* of its scripts since release 0.5, which users may displace; ends in NULL */
     const char *omitted;                     /* for extension_omitting: a pattern of FNM_EXTMATCH; NULL = none */
     const ExtensionDictionary *dictionary;   /* NULL = none */
     const ExtensionLibraries *libraries;     /* NULL = none */

@@ -26,9 +26,11 @@ static const char script[] =
     "LANGUAGE sql STRICT AS 'SELECT * FROM pg_catalog.pg_stat_statements_info()';\n"
     "CREATE FUNCTION pg_stat_statements_reset(userid oid = 0, dbid oid = 0, queryid bigint = 0) RETURNS void\n"
     "LANGUAGE sql AS 'SELECT pg_catalog.pg_stat_statements_reset($1, $2, $3)';\n";
+static const char *const later_functions[] = {"pg_stat_statements", "pg_stat_statements_info", NULL};
 const Extension pg_stat_statements_extension = {.name = "pg_stat_statements",
                                                 .version = "1.10",
                                                 .comment = "statistics of the planning and execution of statements",
                                                 .script = script,
+                                                .later_functions = later_functions,
                                                 .omitted = "pg_stat_statements?(_info|_reset)",
                                                 .is_resident = true};

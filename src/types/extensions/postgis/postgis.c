@@ -159,8 +159,7 @@ static const char script_of_format_7[] =
 static const ExtensionSupplement supplement = {.format = 7,
                                                .functions = functions_of_format_7,
                                                .n_functions = ARRAY_LEN(functions_of_format_7),
-                                               .script = script_of_format_7,
-                                               .script_function = "dropgeometrytable"};
+                                               .script = script_of_format_7};
 
 const Extension postgis_extension = {
     .name = "postgis",
@@ -169,6 +168,7 @@ const Extension postgis_extension = {
     .format = 6,
     .script = script,
     .supplement = &supplement,
+    .later_functions = (const char *const[]){"dropgeometrytable", NULL},
     .omitted = "@(?(_)@(st|postgis)_*|@(geometry|geography|pgis|gserialized|gidx|box2df)_*|geo*_brin_inclusion_*|"
                "@(contains|is_contained)_2d|overlaps_@(2d|nd|geog)|box3dtobox|equals|get_proj4_from_srid|"
                "dropgeometrytable|populate_geometry_columns|addauth|checkauth?(trigger)|gettransactionid|lockrow|"
