@@ -136,10 +136,15 @@ service-soak: plugin deps-test ## three nodes on slow disks under pg-boss, with 
 	$(call build_slow_disk,$(BUILD))
 	exec tests/soak/service.py $(BUILD) --minutes $${SERVICE_MINUTES:-120} $(SOAK)
 
-.PHONY: growth-soak database-restores
+.PHONY: growth-soak growth-soak-apps database-restores
 growth-soak: plugin deps-test deps-oracle ## fifteen databases while three nodes become five and three, with faults and restores, for GROWTH_MINUTES (60)
 	$(NINJA) -C $(BUILD) rustdb
 	tests/cluster/growth_soak.py $(BUILD)/rustdb --minutes $${GROWTH_MINUTES:-60}
+
+growth-soak-apps: plugin deps-test deps-oracle ## the same with the thirteen programs of bench-apps in place of pgbench
+	@tools/install-deps.sh bench-apps
+	$(NINJA) -C $(BUILD) rustdb
+	tests/cluster/growth_soak.py $(BUILD)/rustdb --minutes $${GROWTH_MINUTES:-60} --round-minutes 30 $(KEPT_DATA) --programs
 
 database-restores: configure-test plugin ## backups and restores of spread databases, at each stage of a move
 	$(NINJA) -C $(BUILD)-test rustdb

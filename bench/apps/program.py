@@ -20,15 +20,18 @@ class Program(abc.ABC):
     client: str  # what sends its statements
     data: str
     visits: int  # of each user
+    visit_counter = ""  # a query for a number that each visit raises by one, if there is one
     roles: tuple[str, ...] = ()  # that its dump names
     has_short_requests = False  # small tables, and a driver that prepares each call; such programs have own targets
 
-    def __init__(self, installs: pathlib.Path, work: pathlib.Path, db: Connection, db_port: int, port: int) -> None:
+    def __init__(self, installs: pathlib.Path, work: pathlib.Path, db: Connection, db_port: int, port: int,
+                 database: str = DATABASE) -> None:
         """The program connects to `db_port`. It serves HTTP on `port`, and may take the next port too."""
         self.installs, self.work, self.db, self.db_port, self.port = installs, work, db, db_port, port
+        self.database = database
         self.folder = installs / self.name.lower()
         self.url = f"http://{HOST}:{port}"
-        self.db_url = f"postgresql://postgres@{HOST}:{db_port}/{DATABASE}"
+        self.db_url = f"postgresql://postgres@{HOST}:{db_port}/{database}"
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(work), "LANG": "C.UTF-8"}
         db.query(pathlib.Path(__file__).with_name("skew.sql").read_text(encoding="utf-8"))
 

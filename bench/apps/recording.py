@@ -23,6 +23,7 @@ from apps.user import HOST, USERS, User
 
 START_SECONDS_MAX = 300
 STOP_SECONDS_MAX = 20
+Process = subprocess.Popen[bytes]
 
 
 def is_listening(port: int) -> bool:
@@ -31,10 +32,10 @@ def is_listening(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def serving(command: Command, port: int, log: pathlib.Path, **options: Any) -> Iterator[None]:
+def serving(command: Command, port: int, log: pathlib.Path, **options: Any) -> Iterator[Process]:
     if is_listening(port):
         raise RuntimeError(f"port {port} is taken")
-    with log.open("wb") as output, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+    with log.open("ab") as output, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                                     **options) as process:
         try:
             deadline = time.monotonic() + START_SECONDS_MAX
@@ -42,7 +43,7 @@ def serving(command: Command, port: int, log: pathlib.Path, **options: Any) -> I
                 if process.poll() is not None or time.monotonic() > deadline:
                     raise RuntimeError(f"{command[0]} did not start: see {log}")
                 time.sleep(0.1)
-            yield
+            yield process
         finally:
             process.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -108,7 +109,7 @@ class Recording:
                                                         options.port + 1, options.port + 2))
         self.stamp.write_text(json.dumps({"source": self.source_hash(), "requests": requests}), encoding="utf-8")
 
-    def proxy(self, db: System, port: int) -> contextlib.AbstractContextManager[None]:
+    def proxy(self, db: System, port: int) -> contextlib.AbstractContextManager[Process]:
         self.traffic.unlink(missing_ok=True)
         command = [self.options.replayer, "record", "--port", str(port), "--to", address(db), self.traffic]
         return serving(command, port, self.folder / "record.log")
@@ -124,7 +125,8 @@ class Recording:
                 program.fill(User(program.port, 0))
                 program.db.query("vacuum analyze")
                 users = warm_up(program)
-            subprocess.run([self.options.pg18 / "bin/pg_dump", "--file", self.dump, address(db)], check=True)
+            subprocess.run([self.options.pg18 / "bin/pg_dump", "--exclude-schema=skew", "--file", self.dump,
+                            address(db)], check=True)
             with self.proxy(db, program.db_port):
                 requests = drive(program, users)
         return requests

@@ -11,8 +11,8 @@ from typing import Any
 HOST = "127.0.0.1"
 USERS = 8
 PASSWORD = "a-long-password-4711"
-# Changes take turns, so that a replay in the recorded order generates the same keys.
-CHANGING = threading.Lock()
+# The changes at each port take turns, so that a replay in the recorded order generates the same keys.
+CHANGING: dict[int, threading.Lock] = {}
 
 
 class User:
@@ -24,6 +24,7 @@ class User:
         self.cookies: dict[str, str] = {}
         self.token = ""  # against cross-site requests
         self.requests = 0
+        self.changing = CHANGING.setdefault(port, threading.Lock())
 
     def skewed(self, count: int) -> int:
         """As the function of skew.sql."""
@@ -63,11 +64,11 @@ class User:
 
     def call(self, method: str, path: str, /, **fields: object) -> Any:
         """Makes a change through a JSON API."""
-        with CHANGING:
+        with self.changing:
             return json.loads(self.request(method, path, json.dumps(fields)) or "null")
 
     def submit(self, path: str, status: int, /, **fields: object) -> str:
         """Posts a form."""
-        with CHANGING:
+        with self.changing:
             body = urllib.parse.urlencode(fields)
             return self.request("POST", path, body, "application/x-www-form-urlencoded", status)

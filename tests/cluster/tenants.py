@@ -1,4 +1,4 @@
-"""The applications of growth_soak.py: one database each, with pgbench, a ledger and migrations."""
+"""The tenants of growth_soak.py: one database each, with a ledger, migrations and an application."""
 import contextlib
 import dataclasses
 import itertools
@@ -11,11 +11,11 @@ import time
 from pgwire import PgError
 
 ACCOUNTS = 5000
-SCHEMA = f"""INSERT INTO pgbench_branches VALUES (1, 0);
-             INSERT INTO pgbench_tellers SELECT generate_series(1, 10), 1, 0;
-             INSERT INTO pgbench_accounts SELECT generate_series(1, {ACCOUNTS}), 1, 0;
-             CREATE TABLE ledger (id bigserial PRIMARY KEY, n int NOT NULL, is_migration bool NOT NULL);
-             CREATE SCHEMA migrated"""
+LEDGER = """CREATE TABLE ledger (id bigserial PRIMARY KEY, n int NOT NULL, is_migration bool NOT NULL);
+            CREATE SCHEMA migrated"""
+BALANCES = f"""INSERT INTO pgbench_branches VALUES (1, 0);
+               INSERT INTO pgbench_tellers SELECT generate_series(1, 10), 1, 0;
+               INSERT INTO pgbench_accounts SELECT generate_series(1, {ACCOUNTS}), 1, 0"""
 # This is pgbench's TPC-B, with fewer accounts.
 TRANSFER = f"""\\set aid random(1, {ACCOUNTS})
 \\set tid random(1, 10)
@@ -44,38 +44,43 @@ class Entry:
     is_refused: bool = False
 
 
-class Tenant:
-    def __init__(self, cluster, name):
-        self.cluster, self.name = cluster, name
-        self.entries, self.problems = {}, []
-        self.ended = threading.Event()
-        self.threads = [threading.Thread(target=work, daemon=True) for work in (self._keep_ledger, self._run_pgbench)]
+def say(text):
+    print(f"# {time.strftime('%T')} {text}", flush=True)
 
-    def _pgbench(self, *words):
-        node = random.choice(self.cluster.running())
-        return ["pgbench", "-h", node.host, "-p", str(node.port), "-U", "postgres", *words, self.name]
+
+def has_success_since(entries, moment):
+    later = itertools.takewhile(lambda e: moment < e.sent, reversed(list(entries.values())))
+    return any(e.acknowledged < math.inf for e in later)
+
+
+def bounds(entries, moment):
+    """The keys of the entries that a database must have at this moment, and of those that it may have."""
+    moment, entries = moment or time.time() + LATENESS_SECONDS, dict(entries)
+    return ({n for n, e in entries.items() if e.acknowledged < moment - LATENESS_SECONDS},
+            {n for n, e in entries.items() if e.sent < moment and not e.is_refused})
+
+
+class Tenant:
+    """It keeps the ledger. A subclass adds `_set_up`, `_run_application` and `_check_application`."""
+
+    def __init__(self, soak, name):
+        self.soak, self.cluster, self.name = soak, soak.cluster, name
+        self.entries = {}
+        self.ended = threading.Event()
+        self.threads = [threading.Thread(target=f, daemon=True) for f in (self._keep_ledger, self._run_application)]
+
+    def create(self):
+        self.cluster.leader().rows(f"CREATE DATABASE {self.name}")
+        self._set_up()
+        self.cluster.leader().rows(LEDGER, database=self.name)
 
     def start(self):
-        self.cluster.leader().rows(f"CREATE DATABASE {self.name}")
-        subprocess.run(self._pgbench("-i", "-I", "dtp"), capture_output=True, check=True)
-        self.cluster.leader().rows(SCHEMA, database=self.name)
         for thread in self.threads:
             thread.start()
 
     def join(self):
         for thread in filter(threading.Thread.is_alive, self.threads):
             thread.join()
-
-    def _run_pgbench(self):
-        """A fault ends pgbench, so it is started again and again."""
-        while not self.ended.wait(1):
-            with subprocess.Popen(self._pgbench("-n", "-M", "prepared", "-R", "2", "-T", "600", "-f", "-"), text=True,
-                                  stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as p:
-                p.stdin.write(TRANSFER)
-                p.stdin.close()
-                while p.poll() is None and not self.ended.wait(0.5):
-                    pass
-                p.kill()
 
     def _commit(self, connection, n):
         is_migration = random.random() < PAUSE_SECONDS / MIGRATION_SECONDS
@@ -98,29 +103,54 @@ class Tenant:
                         self._commit(connection, next(numbers))
             except PgError as error:
                 if not error.sqlstate.startswith(EXCUSED):
-                    self.problems.append(f"{self.name} at {time.strftime('%T')}: {error}")
+                    self.soak.report(f"{self.name}: {error}")
             except OSError:
                 pass
 
-    def has_committed_since(self, moment):
-        return any(moment < e.sent and e.acknowledged < math.inf for e in list(self.entries.values()))
+    def has_served_since(self, moment):
+        return has_success_since(self.entries, moment)
 
     def check(self, connection, moment=None):
-        """The database must be as it was at this moment, or else as it is after all clients have ended."""
+        """The database must be as it was at this moment, or else as it is after all clients have ended.
+
+        Returns the numbers of the ledger's entries and of the application's changes that it had to have."""
         def rows(sql):
             return connection.query(sql)[-1].rows
 
-        moment = moment or time.time() + LATENESS_SECONDS
         ledger = [int(n) for n, in rows("SELECT n FROM ledger")]
-        found, entries = set(ledger), dict(self.entries)
-        promised = {n for n, e in entries.items() if e.acknowledged < moment - LATENESS_SECONDS}
-        possible = {n for n, e in entries.items() if e.sent < moment and not e.is_refused}
+        found, (promised, possible) = set(ledger), bounds(self.entries, moment)
         assert promised <= found, f"{self.name} has lost {sorted(promised - found)}"
         assert found <= possible, f"{self.name} has refused or later commits: {sorted(found - possible)}"
         assert len(found) == len(ledger), f"{self.name} has a commit twice"
-        assert len(set(rows(SUMS)[0])) == 1, f"the balances of {self.name} differ: {rows(SUMS)}"
-        assert int(rows("SELECT count(*) FROM pgbench_accounts")[0][0]) == ACCOUNTS, self.name
         assert rows("SELECT tablename FROM pg_tables WHERE schemaname = 'migrated'") == rows(
             "SELECT 'step_' || n FROM ledger WHERE is_migration ORDER BY id DESC LIMIT 1"), self.name
         assert rows("SELECT nextval('ledger_id_seq') > max(id) FROM ledger") == [[b"t"]], self.name
-        return len(promised), int(rows("SELECT count(*) FROM pgbench_history")[0][0])
+        return len(promised), self._check_application(rows, moment)
+
+
+class PgbenchTenant(Tenant):
+    def _pgbench(self, *words):
+        node = random.choice(self.cluster.running())
+        return ["pgbench", "-h", node.host, "-p", str(node.port), "-U", "postgres", *words, self.name]
+
+    def _set_up(self):
+        subprocess.run(self._pgbench("-i", "-I", "dtp"), capture_output=True, check=True)
+        self.cluster.leader().rows(BALANCES, database=self.name)
+
+    def _run_application(self):
+        """A fault ends pgbench, so it is started again and again."""
+        while not self.ended.wait(1):
+            with subprocess.Popen(self._pgbench("-n", "-M", "prepared", "-R", "2", "-T", "600", "-f", "-"), text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as p:
+                p.stdin.write(TRANSFER)
+                p.stdin.close()
+                while p.poll() is None and not self.ended.wait(0.5):
+                    pass
+                p.kill()
+
+    def _check_application(self, rows, moment):
+        assert len(set(rows(SUMS)[0])) == 1, f"the balances of {self.name} differ: {rows(SUMS)}"
+        assert int(rows("SELECT count(*) FROM pgbench_accounts")[0][0]) == ACCOUNTS, self.name
+        transfers = int(rows("SELECT count(*) FROM pgbench_history")[0][0])
+        assert moment or transfers, f"pgbench has not run in {self.name}"
+        return transfers

@@ -29,12 +29,16 @@ class Network:
     def put_before(self, address):
         """Listens on a node's advertised address, and returns the address on which the node itself is to listen."""
         host, port = address.split(":")
-        listener = socket.create_server((host, int(port)))
-        listener.setblocking(False)
         behind = free_port()
-        self.listeners.append(listener)
-        self.loop.call_soon_threadsafe(self.loop.add_reader, listener, self._accept, listener, host, behind)
+        self.forward(host, int(port), lambda: behind)
         return f"{host}:{behind}"
+
+    def forward(self, host, port, choose_port):
+        """Passes each connection on to the port that the function returns, on the same host."""
+        listener = socket.create_server((host, port))
+        listener.setblocking(False)
+        self.listeners.append(listener)
+        self.loop.call_soon_threadsafe(self.loop.add_reader, listener, self._accept, listener, host, choose_port)
 
     def cut(self, sender, receiver):
         """One direction only."""
@@ -74,11 +78,11 @@ class Network:
             self.healed.set()
             self.healed = None
 
-    def _accept(self, listener, host, port):
+    def _accept(self, listener, host, choose_port):
         with contextlib.suppress(OSError):  # in the end BlockingIOError
             while True:
                 near, (source, _) = listener.accept()
-                task = self.loop.create_task(self._serve(near, source, host, port))
+                task = self.loop.create_task(self._serve(near, source, host, choose_port()))
                 self.tasks.add(task)
                 task.add_done_callback(self.tasks.discard)
 

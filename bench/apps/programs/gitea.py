@@ -4,7 +4,7 @@ import shutil
 
 from harness.systems import run_as
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 REPOSITORIES, ISSUES = 20, 20_000
@@ -43,11 +43,12 @@ class Gitea(Program):
     name, version, client = "Gitea", "1.25.5", "Go, XORM, lib/pq"
     data = f"{ISSUES:,} issues in {REPOSITORIES} repositories, with comments, labels and feeds"
     visits = 3
+    visit_counter = "select count(*) from issue"
 
     def prepare(self) -> Command:
         program = self.from_conda(f"gitea={self.version}") / "gitea"
         settings = self.append("app.ini", SETTINGS.format(host=HOST, port=self.port, db_port=self.db_port,
-                                                          database=DATABASE))
+                                                          database=self.database))
         if os.geteuid() == 0:  # Gitea does not run as root.
             for path in self.work, settings:
                 shutil.chown(path, "postgres")
@@ -71,17 +72,17 @@ class Gitea(Program):
             admin.call("POST", "/api/v1/orgs/acme/repos", name=f"repo{n}", private=n % 3 == 0)
         admin.call("POST", "/api/v1/repos/acme/repo1/issues", title="First", labels=[1], assignees=["user1"])
         admin.call("POST", "/api/v1/repos/acme/repo1/issues/1/comments", body="First")
-        member, time = f"2 + pg_temp.skewed({USERS})", f"extract(epoch from pg_temp.moment(n, {ISSUES}))"
+        member, time = f"2 + skew.skewed({USERS})", f"extract(epoch from skew.moment(n, {ISSUES}))"
         self.multiply("issue", f"""
             select *, row_number() over (partition by repo order by n) number
-            from (select n, pg_temp.skewed({REPOSITORIES}) repo from generate_series(1, {ISSUES}) n) r order by n""",
-                      repo_id="repo", index="number + 1", poster_id=member, name="pg_temp.words(6)", num_comments="2",
-                      content="pg_temp.words(40)", is_closed="random() < 0.7", created_unix=time, updated_unix=time)
+            from (select n, skew.skewed({REPOSITORIES}) repo from generate_series(1, {ISSUES}) n) r order by n""",
+                      repo_id="repo", index="number + 1", poster_id=member, name="skew.words(6)", num_comments="2",
+                      content="skew.words(40)", is_closed="random() < 0.7", created_unix=time, updated_unix=time)
         issues = "select * from issue where id > 1"
         self.multiply("comment", "select * from issue, generate_series(1, 2) order by id", "type = 0",
-                      issue_id="s.id", poster_id=member, content="pg_temp.words(20)", created_unix="s.created_unix",
+                      issue_id="s.id", poster_id=member, content="skew.words(20)", created_unix="s.created_unix",
                       updated_unix="s.created_unix")
-        self.multiply("issue_label", issues, issue_id="s.id", label_id=f"pg_temp.skewed({USERS})")
+        self.multiply("issue_label", issues, issue_id="s.id", label_id=f"skew.skewed({USERS})")
         self.multiply("issue_assignees", f"{issues} and id % 3 = 0", issue_id="s.id", assignee_id=member)
         self.multiply("issue_user", issues, issue_id="s.id", uid="s.poster_id")
         self.multiply("action", "select * from issue, unnest(array[2, poster_id]) reader order by id", "op_type = 6",

@@ -52,12 +52,12 @@ class JupyterHub(Program):
         admin.call("POST", "/hub/api/groups", groups=[f"group{n}" for n in range(1, GROUPS + 1)])
         admin.call("POST", "/hub/api/groups/group1/users", users=["user0"])
         self.multiply("users", ACCOUNTS, name="'user' || n", cookie_id="md5(n::text)",
-                      last_activity=f"pg_temp.moment(n * 7919 % {ACCOUNTS}, {ACCOUNTS})")
+                      last_activity=f"skew.moment(n * 7919 % {ACCOUNTS}, {ACCOUNTS})")
         users = "select id from users where id > 1"
         self.multiply("user_role_map", users, user_id="s.id")
-        self.multiply("user_group_map", users, user_id="s.id", group_id=f"pg_temp.skewed({GROUPS})")
+        self.multiply("user_group_map", users, user_id="s.id", group_id=f"skew.skewed({GROUPS})")
         self.db.query(f"insert into spawners (user_id, name) select id, '' from ({users}) u")
-        self.multiply("api_tokens", 4 * ACCOUNTS, "user_id = 1", user_id=f"pg_temp.skewed({ACCOUNTS})",
+        self.multiply("api_tokens", 4 * ACCOUNTS, "user_id = 1", user_id=f"skew.skewed({ACCOUNTS})",
                       prefix="left(md5(n::text), 4)", hashed="left(hashed, -32) || md5(n::text)")
 
     def log_in(self, user: User) -> None:

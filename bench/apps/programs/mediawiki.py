@@ -3,7 +3,7 @@ import json
 
 from clients.installs import detached, unpacked
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 PAGES, REVISIONS = 5000, 30_000
@@ -31,12 +31,13 @@ class MediaWiki(Program):
     name, version, client = "MediaWiki", "1.39", "PHP, pgsql"
     data = f"{PAGES:,} pages with {REVISIONS:,} revisions, links and categories"
     visits = 2
+    visit_counter = "select count(*) from mediawiki.revision"
 
     def prepare(self) -> Command:
         root = unpacked(self.folder, f"mediawiki=1:{self.version}.*", f"mediawiki-classes=1:{self.version}.*")
         wiki = detached(root / "usr/share/mediawiki")
         self.run("php", wiki / "maintenance/install.php", "--dbtype=postgres", f"--dbserver={HOST}",
-                 f"--dbport={self.db_port}", f"--dbname={DATABASE}", "--dbuser=postgres", "--dbpass=unused",
+                 f"--dbport={self.db_port}", f"--dbname={self.database}", "--dbuser=postgres", "--dbpass=unused",
                  f"--pass={PASSWORD}", f"--confpath={self.work}", f"--server={self.url}", "--scriptpath=",
                  "--skins=Vector", "Wiki", "User0")
         self.environment["MW_CONFIG_FILE"] = str(self.append("LocalSettings.php", SETTINGS))
@@ -56,12 +57,12 @@ class MediaWiki(Program):
         # The main page and Page0 have the first two pages, revisions and texts.
         self.multiply("page", PAGES, page_title="'Page' || n", page_random="random()", page_is_new="0",
                       page_latest=f"2 + {REVISIONS - PAGES} + n")
-        self.multiply("text", PAGES, old_text=f"pg_temp.words(60) || ' [[Page' || pg_temp.skewed({PAGES}) || ']]'")
+        self.multiply("text", PAGES, old_text=f"skew.words(60) || ' [[Page' || skew.skewed({PAGES}) || ']]'")
         self.multiply("content", PAGES, content_address="'tt:' || n + 2")
         first_actor, = self.column("select actor_id - 1 from actor where actor_name = 'User1'")
-        self.multiply("revision", REVISIONS, rev_actor=f"{first_actor} + pg_temp.skewed({USERS})",
-                      rev_timestamp=f"pg_temp.moment(n, {REVISIONS})", rev_page=f"""
-            2 + case when n > {REVISIONS - PAGES} then n - {REVISIONS - PAGES} else pg_temp.skewed({PAGES}) end""")
+        self.multiply("revision", REVISIONS, rev_actor=f"{first_actor} + skew.skewed({USERS})",
+                      rev_timestamp=f"skew.moment(n, {REVISIONS})", rev_page=f"""
+            2 + case when n > {REVISIONS - PAGES} then n - {REVISIONS - PAGES} else skew.skewed({PAGES}) end""")
         revisions = "select * from revision where rev_id > 2"
         self.multiply("slots", revisions, slot_revision_id="rev_id", slot_origin="rev_id", slot_content_id="rev_page")
         self.multiply("revision_comment_temp", revisions, revcomment_rev="rev_id")
@@ -70,9 +71,9 @@ class MediaWiki(Program):
                       rc_cur_id="rev_page", rc_this_oldid="rev_id")
         pages = "select * from page where page_id > 2"
         self.multiply("pagelinks", f"""
-            select distinct page_id, pg_temp.skewed({PAGES}) target from ({pages}) p, generate_series(1, 10)
+            select distinct page_id, skew.skewed({PAGES}) target from ({pages}) p, generate_series(1, 10)
             order by 1, 2""", pl_from="page_id", pl_title="'Page' || target")
-        self.multiply("categorylinks", pages, cl_from="page_id", cl_to="'Topic' || pg_temp.skewed(50)",
+        self.multiply("categorylinks", pages, cl_from="page_id", cl_to="'Topic' || skew.skewed(50)",
                       cl_sortkey="upper(page_title)")
 
     def log_in(self, user: User) -> None:

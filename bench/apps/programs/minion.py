@@ -13,6 +13,7 @@ class Minion(Program):
     name, version, client = "Minion", "10.25", "Perl, DBD::Pg"
     data = f"{JOBS:,} jobs that all wait"
     visits = 25
+    visit_counter = "select count(*) from minion_jobs"
 
     def prepare(self) -> Command:
         root = unpacked(self.folder, f"libminion-perl={self.version}+*")
@@ -24,8 +25,8 @@ class Minion(Program):
     def fill(self, admin: User) -> None:
         admin.call("POST", "/enqueue", text=admin.words(15), priority=0)
         time = f"now() - ({JOBS} - n) * interval '0.1 s'"
-        self.multiply("minion_jobs", JOBS, args="jsonb_build_array(pg_temp.words(15))", created=time, delayed=time,
-                      priority="pg_temp.skewed(3) - 1")
+        self.multiply("minion_jobs", JOBS, args="jsonb_build_array(skew.words(15))", created=time, delayed=time,
+                      priority="skew.skewed(3) - 1")
 
     def visit(self, user: User) -> None:
         job = user.call("POST", "/enqueue", text=user.words(15), priority=user.skewed(3) - 1)

@@ -21,6 +21,7 @@ class PgBoss(Program):
     name, version, client = "pg-boss", "10.4.2", "Node, node-postgres"
     data = f"{JOBS:,} jobs in {QUEUES} queues, of which a twentieth wait"
     visits = 40
+    visit_counter = "select count(*) / 2 from pgboss.job"
 
     def prepare(self) -> Command:
         self.environment["NODE_PATH"] = str(node_modules(self.installs / "node"))
@@ -31,8 +32,8 @@ class PgBoss(Program):
             boss(admin, "createQueue", f"queue{n}", {"retryLimit": 2, "retryDelay": 3600})
         boss(admin, "send", "queue1", {})
         time, is_done = f"now() - ({JOBS} - n) * interval '0.1 s'", f"n < {JOBS} * 0.95"
-        self.multiply("pgboss.job", JOBS, id="md5(n::text)::uuid", name=f"'queue' || pg_temp.skewed({QUEUES})",
-                      data="jsonb_build_object('account', n, 'text', pg_temp.words(15))", created_on=time,
+        self.multiply("pgboss.job", JOBS, id="md5(n::text)::uuid", name=f"'queue' || skew.skewed({QUEUES})",
+                      data="jsonb_build_object('account', n, 'text', skew.words(15))", created_on=time,
                       start_after=time, state=f"case when {is_done} then 'completed' else state end",
                       started_on=f"case when {is_done} then {time} end",
                       completed_on=f"case when {is_done} then {time} end")

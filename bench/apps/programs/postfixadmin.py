@@ -3,7 +3,7 @@ import shutil
 
 from clients.installs import detached, unpacked
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 MAILBOXES = 100
@@ -14,6 +14,7 @@ class PostfixAdmin(Program):
     name, version, client = "PostfixAdmin", "3.3.13", "PHP, PDO"
     data = f"{USERS} domains with {MAILBOXES} mailboxes each"
     visits = 4
+    visit_counter = "select count(*) from alias"
     has_short_requests = True
 
     def prepare(self) -> Command:
@@ -24,7 +25,7 @@ class PostfixAdmin(Program):
         (site / "templates_c").mkdir()
         self.append("site/dbconfig.inc.php", "<?php $dbtype = $dbuser = $dbpass = $dbname = '';")
         settings = {"database_type": "pgsql", "database_host": HOST, "database_port": self.db_port,
-                    "database_name": DATABASE, "database_user": "postgres", "encrypt": "md5crypt",
+                    "database_name": self.database, "database_user": "postgres", "encrypt": "md5crypt",
                     "emailcheck_resolve_domain": "NO", "smtp_server": HOST, "smtp_port": self.port + 1}
         self.append("site/config.local.php", "<?php\n$CONF['configured'] = true;\n" +
                     "".join(f"$CONF['{name}'] = '{value}';\n" for name, value in settings.items()))
@@ -48,7 +49,7 @@ class PostfixAdmin(Program):
         self.save(admin, "mailbox", local_part="first", domain="domain1.test", name="First", welcome_mail=0, **secret)
         boxes = f"select domain, 'box' || n as box from domain, generate_series(1, {MAILBOXES}) n where domain <> 'ALL'"
         address = "box || '@' || s.domain"
-        self.multiply("mailbox", boxes, username=address, local_part="box", domain="s.domain", name="pg_temp.words(2)")
+        self.multiply("mailbox", boxes, username=address, local_part="box", domain="s.domain", name="skew.words(2)")
         self.multiply("alias", boxes, address=address, goto=address, domain="s.domain")
 
     def log_in(self, user: User) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 from clients.installs import node_modules
 
 from apps.program import Command, Program
-from apps.user import CHANGING, HOST, PASSWORD, User
+from apps.user import HOST, PASSWORD, User
 
 TEAMS, TOPICS = 50, 20_000
 PAGE = """query($after: Cursor) { allTopics(first: 20, after: $after, orderBy: CREATED_AT_DESC) {
@@ -44,6 +44,7 @@ class PostGraphile(Program):
     name, version, client = "PostGraphile", "4.14.1", "Node, node-postgres"
     data = f"{TOPICS:,} topics of {TEAMS} teams, with replies, under row-level security"
     visits = 10
+    visit_counter = "select count(*) from replies"
     roles = ("team_member",)
 
     def prepare(self) -> Command:
@@ -53,17 +54,17 @@ class PostGraphile(Program):
                 "--disable-graphiql", "--disable-query-log"]
 
     def fill(self, admin: User) -> None:
-        author = f"team + {TEAMS} * (pg_temp.skewed(40) - 1)"
+        author = f"team + {TEAMS} * (skew.skewed(40) - 1)"
         self.db.query(f"""
             insert into people (team, name, profile)
-            select n % {TEAMS} + 1, pg_temp.words(2), jsonb_build_object('about', pg_temp.words(10))
+            select n % {TEAMS} + 1, skew.words(2), jsonb_build_object('about', skew.words(10))
             from generate_series(0, {40 * TEAMS - 1}) n;
             insert into topics (team, author_id, title, body, tags, closed, created_at)
-            select team, {author}, pg_temp.words(6), pg_temp.words(40), string_to_array(pg_temp.words(2), ' '),
-                   random() < 0.7, pg_temp.moment(n, {TOPICS})
-            from (select n, pg_temp.skewed({TEAMS}) team from generate_series(1, {TOPICS}) n) t;
+            select team, {author}, skew.words(6), skew.words(40), string_to_array(skew.words(2), ' '),
+                   random() < 0.7, skew.moment(n, {TOPICS})
+            from (select n, skew.skewed({TEAMS}) team from generate_series(1, {TOPICS}) n) t;
             insert into replies (team, topic_id, author_id, body, created_at)
-            select team, id, {author}, pg_temp.words(15), created_at from topics, generate_series(1, id % 7)""")
+            select team, id, {author}, skew.words(15), created_at from topics, generate_series(1, id % 7)""")
 
     def visit(self, user: User) -> None:
         team = user.skewed(TEAMS)
@@ -76,6 +77,6 @@ class PostGraphile(Program):
             ask(user, TOPIC, id=topic["id"])
         ask(user, PERSON, id=person)
         ask(user, SEARCH, word=user.words(1))
-        with CHANGING:
+        with user.changing:
             ask(user, REPLY, reply={"team": team, "topicId": topic["id"], "authorId": person, "body": user.words(15)})
             ask(user, CLOSE, id=topic["id"])

@@ -4,7 +4,7 @@ import struct
 
 from clients.installs import unpacked
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 ZONES, RECORDS = 500, 100_000
@@ -21,7 +21,7 @@ class PowerDNS(Program):
         root = unpacked(self.folder, f"pdns-server={self.version}-*", f"pdns-backend-pgsql={self.version}-*")
         self.db.query((root / "usr/share/pdns-backend-pgsql/schema/schema.pgsql.sql").read_text(encoding="utf-8"))
         settings = {"module-dir": next(root.glob("usr/lib/*/pdns")), "socket-dir": self.work, "launch": "gpgsql",
-                    "gpgsql-host": HOST, "gpgsql-port": self.db_port, "gpgsql-dbname": DATABASE,
+                    "gpgsql-host": HOST, "gpgsql-port": self.db_port, "gpgsql-dbname": self.database,
                     "gpgsql-user": "postgres", "local-address": HOST, "local-port": self.port + 1, "api": "yes",
                     "api-key": PASSWORD, "webserver-address": HOST, "webserver-port": self.port,
                     "distributor-threads": USERS, "queue-limit": 0, "zone-cache-refresh-interval": 0,
@@ -37,7 +37,7 @@ class PowerDNS(Program):
         self.multiply("domainmetadata", zones, domain_id="s.id")
         for kind in "SOA", "NS":
             self.multiply("records", zones, f"type = '{kind}'", domain_id="s.id", name="s.name")
-        self.multiply("records", f"select n, pg_temp.skewed({ZONES}) as zone from generate_series(1, {RECORDS}) n",
+        self.multiply("records", f"select n, skew.skewed({ZONES}) as zone from generate_series(1, {RECORDS}) n",
                       domain_id="zone", name="format('host%s.zone%s.test', n, zone)", type="'A'",
                       content="'192.0.2.' || n % 256")
         self.hosts = self.column("select name from records where type = 'A' order by id")

@@ -4,8 +4,8 @@ import socket
 
 from clients.installs import unpacked
 
-from apps.program import DATABASE, Command, Program
-from apps.user import CHANGING, HOST, PASSWORD, User
+from apps.program import Command, Program
+from apps.user import HOST, PASSWORD, User
 
 DOMAIN, ACCOUNTS, CONTACTS, MESSAGES = "chat.test", 30, 10, 20
 
@@ -19,7 +19,7 @@ class Stream:
 
     def exchange(self, text: str, end: str) -> str:
         """Returns what the server sends up to `end`. Requests take turns, since most of them store something."""
-        with CHANGING:
+        with self.user.changing:
             self.socket.sendall(text.encode())
             answer = ""
             while end not in answer:
@@ -81,7 +81,7 @@ class Prosody(Program):
             modules_disabled = {{ "s2s", "s2s_auth_certs" }}
             allow_registration = true; c2s_require_encryption = false; allow_unencrypted_plain_auth = true
             authentication = "internal_hashed"; storage = "sql"
-            sql = {{ driver = "PostgreSQL", host = "{HOST}", port = {self.db_port}, database = "{DATABASE}",
+            sql = {{ driver = "PostgreSQL", host = "{HOST}", port = {self.db_port}, database = "{self.database}",
                      username = "postgres", password = "unused" }}
             VirtualHost "{DOMAIN}"
             """)

@@ -15,6 +15,7 @@ class Redmine(Program):
     name, version, client = "Redmine", "5.0.4", "Ruby, Rails, pg"
     data = f"{ISSUES:,} issues in {PROJECTS} projects, with notes, watchers and time entries"
     visits = 2
+    visit_counter = "select count(*) from issues"
 
     def prepare(self) -> Command:
         source = detached(unpacked(self.folder, f"redmine={self.version}-*") / "usr/share/redmine")
@@ -46,13 +47,13 @@ class Redmine(Program):
                        membership={"user_ids": users, "role_ids": [DEVELOPER]})
         self.work_on(admin, 1, 1)
         admin.call("POST", "/issues/1/watchers.json", user_id=users[0])
-        member, time = f"{users[0] - 1} + pg_temp.skewed({USERS})", f"pg_temp.moment(n, {ISSUES})"
-        self.multiply("issues", ISSUES, project_id=f"pg_temp.skewed({PROJECTS})", tracker_id="pg_temp.skewed(3)",
-                      subject="pg_temp.words(6)", description="pg_temp.words(40)", status_id="6 - pg_temp.skewed(5)",
+        member, time = f"{users[0] - 1} + skew.skewed({USERS})", f"skew.moment(n, {ISSUES})"
+        self.multiply("issues", ISSUES, project_id=f"skew.skewed({PROJECTS})", tracker_id="skew.skewed(3)",
+                      subject="skew.words(6)", description="skew.words(40)", status_id="6 - skew.skewed(5)",
                       author_id=member, assigned_to_id=f"case when n % 3 = 0 then {member} end", root_id="n + 1",
                       created_on=time, updated_on=time)
         self.multiply("journals", "select * from issues, generate_series(1, id % 5)", journalized_id="s.id",
-                      user_id=member, notes="pg_temp.words(20)", created_on="s.created_on")
+                      user_id=member, notes="skew.words(20)", created_on="s.created_on")
         self.multiply("journal_details", "select id from journals where id % 2 = 0", journal_id="s.id")
         self.multiply("watchers", "select id from issues where id % 4 = 0", watchable_id="s.id", user_id=member)
         self.multiply("time_entries", "select * from issues where id % 2 = 0", issue_id="s.id", user_id=member,

@@ -9,7 +9,7 @@ import threading
 
 from clients.installs import unpacked
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 CONTACTS = 200
@@ -39,6 +39,7 @@ class Roundcube(Program):
     name, version, client = "Roundcube", "1.6.5", "PHP, PDO"
     data = f"{USERS} users with {CONTACTS} contacts each"
     visits = 5
+    visit_counter = "select count(*) from contacts"
     has_short_requests = True
 
     def prepare(self) -> Command:
@@ -47,7 +48,7 @@ class Roundcube(Program):
         shutil.copytree(root / "usr/share/roundcube", site, symlinks=True)
         shutil.copytree(root / "etc/roundcube", site / "config")
         self.db.query((site / "SQL/postgres.initial.sql").read_text(encoding="utf-8"))
-        settings = {"db_dsnw": f"pgsql://postgres@{HOST}:{self.db_port}/{DATABASE}", "imap_auth_type": "IMAP",
+        settings = {"db_dsnw": f"pgsql://postgres@{HOST}:{self.db_port}/{self.database}", "imap_auth_type": "IMAP",
                     "imap_host": f"{HOST}:{self.port + 1}", "smtp_host": f"{HOST}:{self.port + 1}",
                     "log_driver": "stdout", "temp_dir": self.work, "session_lifetime": 600}
         self.append("site/config/config.inc.php",
@@ -77,8 +78,8 @@ class Roundcube(Program):
         users = "select * from users where user_id > 1"
         self.multiply("identities", users, identity_id="nextval('identities_seq')", user_id="s.user_id")
         self.multiply("contacts", f"select user_id, n from ({users}) u, generate_series(1, {CONTACTS}) n order by 1, 2",
-                      contact_id="nextval('contacts_seq')", user_id="s.user_id", name="pg_temp.words(2)",
-                      surname="pg_temp.words(1)", email="n || '@mail.test'", words="' ' || pg_temp.words(4)")
+                      contact_id="nextval('contacts_seq')", user_id="s.user_id", name="skew.words(2)",
+                      surname="skew.words(1)", email="n || '@mail.test'", words="' ' || skew.words(4)")
 
     def log_in(self, user: User) -> None:
         user.submit("/?_task=login", 302, _token=user.find("/", TOKEN), _action="login", _user=user.name,

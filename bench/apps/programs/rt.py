@@ -4,7 +4,7 @@ import urllib.parse
 
 from clients.installs import unpacked
 
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 QUEUES, TICKETS = 4, 60
@@ -15,6 +15,7 @@ class RT(Program):
     name, version, client = "RT", "5.0.3", "Perl, DBD::Pg"
     data = f"{TICKETS} tickets in {QUEUES} queues"
     visits = 2
+    visit_counter = "select count(*) from tickets"
     has_short_requests = True
 
     def prepare(self) -> Command:
@@ -24,7 +25,7 @@ class RT(Program):
         paths = re.sub("'/(?=etc/|var/|usr/local/)", f"'{self.work}/", paths)
         self.append("lib/RT/Generated.pm", paths.replace("'/usr/", f"'{root}/usr/"))
         settings = {"rtname": "bench", "Organization": "bench.test", "DatabaseType": "Pg", "DatabaseHost": HOST,
-                    "DatabasePort": self.db_port, "DatabaseName": DATABASE, "DatabaseUser": "postgres",
+                    "DatabasePort": self.db_port, "DatabaseName": self.database, "DatabaseUser": "postgres",
                     "WebDomain": HOST, "WebPort": self.port, "RestrictReferrer": 0, "MailCommand": "testfile",
                     "LogToSyslog": "", "LogToSTDERR": "error", "BcryptCost": 4}
         site = self.append("RT_SiteConfig.pm", "".join(f"Set(${k}, '{v}');\n" for k, v in settings.items()) + "1;\n")

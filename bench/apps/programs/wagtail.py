@@ -1,5 +1,5 @@
 """Wagtail's starter site: editors browse, search and publish pages, and read them through the site and its API."""
-from apps.program import DATABASE, Command, Program
+from apps.program import Command, Program
 from apps.user import HOST, PASSWORD, USERS, User
 
 SECTIONS, PAGES = 10, 10_000
@@ -35,11 +35,12 @@ class Wagtail(Program):
     name, version, client = "Wagtail", "7.3.1", "Python, Django, psycopg2"
     data = f"{PAGES:,} pages in {SECTIONS} sections, with revisions, a log and a search index"
     visits = 2
+    visit_counter = "select count(*) from wagtailcore_page"
 
     def prepare(self) -> Command:
         programs = self.from_conda(f"wagtail={self.version}", "django=6.0.3", "python=3.12", "psycopg2=2.9.11")
         self.run(programs / "wagtail", "start", "cms", self.work)
-        self.append("cms/settings/dev.py", SETTINGS.format(host=HOST, port=self.db_port, database=DATABASE))
+        self.append("cms/settings/dev.py", SETTINGS.format(host=HOST, port=self.db_port, database=self.database))
         self.append("cms/urls.py", URLS)
         self.run(programs / "python", "manage.py", "shell", "--command", SETUP)
         return [programs / "python", "manage.py", "runserver", "--noreload", f"{HOST}:{self.port}"]
@@ -52,15 +53,15 @@ class Wagtail(Program):
         self.log_in(admin)
         for n in range(1, SECTIONS + 1):
             self.publish(admin, f"/admin/pages/add/home/homepage/{HOME}/", f"section{n}")
-        time = f"pg_temp.moment(n, {PAGES})"
+        time = f"skew.moment(n, {PAGES})"
         self.multiply("wagtailcore_page", f"""
-            select * from (select n, {HOME} + pg_temp.skewed({SECTIONS}) id, pg_temp.words(5) words
+            select * from (select n, {HOME} + skew.skewed({SECTIONS}) id, skew.words(5) words
                            from generate_series(1, {PAGES}) n) r join wagtailcore_page using (id) order by n""",
                       path="s.path || lpad(upper(to_hex(n)), 4, '0')", depth="4", title="words", draft_title="words",
                       slug="'page' || n", url_path="s.url_path || 'page' || n || '/'", live="n % 10 > 0",
-                      translation_key="md5(n::text)::uuid", owner_id=f"1 + pg_temp.skewed({USERS})",
+                      translation_key="md5(n::text)::uuid", owner_id=f"1 + skew.skewed({USERS})",
                       first_published_at=time, last_published_at=time, latest_revision_created_at=time,
-                      search_description="pg_temp.words(25)")
+                      search_description="skew.words(25)")
         pages = "select * from wagtailcore_page where depth = 4"
         self.multiply("home_homepage", pages, page_ptr_id="s.id")
         self.multiply("wagtailcore_revision", pages, object_id="s.id", object_str="s.title", user_id="s.owner_id",
