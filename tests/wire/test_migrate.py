@@ -516,6 +516,20 @@ def level_0_3_minds_only_changes_of_the_source():
     x.run("finish", "--accept-ddl")
 
 
+def level_0_5_ignores_tablespaces():
+    x = Move("create table t (id int primary key); set allow_in_place_tablespaces = on")
+    x.target += "?options=-ccompatibility_level%3D0.5"
+    x.run("start", "--offline")
+    x.there.query("create tablespace fast location ''")
+    try:
+        x.there.query("alter table t set tablespace fast")
+        x.run("finish")
+        assert cells(x.here(), "select from pg_tablespace where spcname = 'fast'") == []
+    finally:
+        x.there.query("drop table t")
+        x.there.query("drop tablespace fast")
+
+
 with ours:
     tap.run(the_manuals_examples_run, everything_moves_and_the_source_follows_back, verify_names_the_rows_that_differ,
             changed_definitions_are_named, abort_leaves_the_source_as_it_was,
@@ -527,6 +541,6 @@ with ours:
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,
             pgbench_moves_while_it_writes_and_all_are_killed, pgcopydb_clones_and_follows,
             check_warns_of_the_differences_that_the_schema_shows, event_triggers_may_rely_on_the_search_path,
-            level_0_3_minds_only_changes_of_the_source,
+            level_0_3_minds_only_changes_of_the_source, level_0_5_ignores_tablespaces,
             *([a_schema_of_version_18_moves, only_text_search_gets_the_stemmers_of_version_18]
               if IS_VERSION_18 else []))

@@ -64,6 +64,7 @@ Status open_target(Migration *m)
     TRY(ASK(&m->target, &level, "SELECT " COMPATIBILITY_LEVEL_SQL));
     m->is_lenient = !level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_strict_migration);
     m->follows_ddl = level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_followed_ddl);
+    m->ignores_tablespaces = !level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_migrated_tablespaces);
     return m->is_lenient && m->given->wait == NULL ? wait_without_limit(m) : ST_OK;
 }
 
