@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "base/error_context.h"
 #include "base/minmax.h"
 #include "base/try.h"
 #include "cli/import_int.h"
@@ -35,7 +36,8 @@ typedef struct Load {
 
 void import_visible_error(const Error *from, Error *out_error)
 {
-    const char *const parts[] = {from->message, from->detail, from->hint, from->context};
+    ErrorContext room;
+    const char *const parts[] = {from->message, from->detail, from->hint, err_context_with_query(from, &room)};
     void (*const setters[])(Error *, const char *, ...) = {NULL, err_detail, err_hint, err_context};
     Budget budget;
     StrBuf text;

@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/error_context.h"
 #include "cli/cli_int.h"
 #include "cli/shell_state.h"
 #include "parse/catalog_path.h"
@@ -186,7 +187,8 @@ static void print_problem(Shell *s, const char *severity, const Error *e, Str te
     if (has_place) {
         show_place(s, text, e->position);
     }
-    const char *const more[][2] = {{"DETAIL", e->detail}, {"HINT", e->hint}, {"CONTEXT", e->context}};
+    ErrorContext room;
+    const char *const more[][2] = {{"DETAIL", e->detail}, {"HINT", e->hint}, {"CONTEXT", err_context_with_query(e, &room)}};
     for (unsigned i = 0; i < ARRAY_LEN(more); i++) {
         if (more[i][1] != NULL) {
             fprintf(stderr, "%s:  %s\n", more[i][0], more[i][1]);

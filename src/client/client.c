@@ -34,7 +34,8 @@ void message_problem(Str body, Error *out, char severity[SEVERITY_BYTES])
     Str message = {"", 0}, detail = message, hint = message, context = message, sqlstate = message;
     err_clear(out);
     (void)snprintf(severity, SEVERITY_BYTES, "ERROR");
-    int position = 0;
+    Str internal_query = message;
+    int position = 0, internal_position = 0;
     while (body.len > 1) {
         char field = message_byte(&body);
         Str s = message_string(&body);
@@ -45,6 +46,8 @@ void message_problem(Str body, Error *out, char severity[SEVERITY_BYTES])
         case 'D': detail = s; break;
         case 'H': hint = s; break;
         case 'W': context = s; break;
+        case 'q': internal_query = s; break;
+        case 'p': internal_position = (int)strtol(s.p, NULL, 10); break;
         case 'P': position = (int)strtol(s.p, NULL, 10); break; /* a zero byte follows */
         default: break;
         }
@@ -59,6 +62,10 @@ void message_problem(Str body, Error *out, char severity[SEVERITY_BYTES])
     }
     if (context.len > 0) {
         err_context(out, "%.*s", (int)context.len, context.p);
+    }
+    if (internal_query.len > 0 && internal_position > 0) {
+        err_position(out, internal_position);
+        err_in_internal_query(out, internal_query.p, internal_query.len);
     }
     err_position(out, position);
 }

@@ -10,11 +10,14 @@ $(CLIENT_STEPS): plugin deps-test deps-oracle
 
 # Release 0.4, the last one whose indexes can hold results that have since been corrected.
 LAST_WITH_EARLIER_KEYS := ba6d4697
+# It must pass the test of its compatibility level too.
+RELEASE_0_5 := d39cd759
 
 upgrade-from-%:
 	$(call build_release,$*,$(BUILD)-previous/$*,$(OLD_NODE_SETUP))
 	tests/clients/rolling_upgrade.py $(BUILD)-previous/$*/rustdb $(BUILD)/rustdb
 	$(if $(filter $*,$(LAST_WITH_EARLIER_KEYS)),tests/clients/earlier_keys.py $(BUILD)-previous/$*/rustdb $(BUILD)/rustdb)
+	$(if $(filter $*,$(RELEASE_0_5)),/usr/bin/python3 tests/wire/test_level_0_5.py $(BUILD)-previous/$*/rustdb)
 
 clients-drivers:
 	@tools/install-deps.sh applications

@@ -7,6 +7,7 @@ The cases pass with release 0.5 itself, which shows that they expect what it did
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -85,6 +86,14 @@ def an_ended_session_is_no_fatal_line_of_the_log():
     assert "FATAL" not in SERVER.log()
 
 
+def the_shell_shows_the_statement_that_fails_in_a_routine():
+    block = "do $$ begin perform from nowhere; end $$"
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        for place in ("--data", f"{folder}/data"), ("-h", SERVER.host, "-p", str(SERVER.port), "-U", "postgres"):
+            done = subprocess.run([PROGRAM, "shell", *place, "-c", block], capture_output=True, text=True, check=False)
+            assert 'CONTEXT:  SQL statement "SELECT from nowhere"\nPL/pgSQL function' in done.stderr, done.stderr
+
+
 def postgresqls_log_settings_have_no_effect():
     assert "ready for connections" in SERVER.log() and "the prefix" not in SERVER.log()
     assert not os.path.exists(f"{SERVER.data}/log")
@@ -128,5 +137,6 @@ def files_keep_the_names_of_newer_extensions():
 with Server(PROGRAM, *LEVEL, "--set", "log_line_prefix=the prefix", "--set", "logging_collector=on") as SERVER:
     tap.run(analyze_runs_no_function_of_an_index, explain_takes_a_parameter_without_a_value,
             pgoutput_sends_users_types_as_text, a_function_may_have_a_name_that_pg_stat_statements_has_gained,
-            an_ended_session_is_no_fatal_line_of_the_log, postgresqls_log_settings_have_no_effect,
-            a_removed_backup_directory_is_created_again, files_keep_the_names_of_newer_extensions)
+            an_ended_session_is_no_fatal_line_of_the_log, the_shell_shows_the_statement_that_fails_in_a_routine,
+            postgresqls_log_settings_have_no_effect, a_removed_backup_directory_is_created_again,
+            files_keep_the_names_of_newer_extensions)

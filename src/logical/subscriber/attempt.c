@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/error_context.h"
 #include "catalog/objects/origin.h"
 #include "logical/subscriber/worker.h"
 #include "session/client_text.h"
@@ -178,10 +179,12 @@ static void report_failure(const Attempt *a, const Error *err)
 {
     Worker *w = a->worker;
     char text[WORKER_ERROR_BYTES];
+    ErrorContext room;
+    const char *context = err_context_with_query(err, &room);
     (void)snprintf(text, sizeof text, "%s%s%s%s%s%s%s", err->message, err->detail != NULL ? "\nDETAIL:  " : "",
                    err->detail != NULL ? err->detail : "", err->hint != NULL ? "\nHINT:  " : "",
-                   err->hint != NULL ? err->hint : "", err->context != NULL ? "\nCONTEXT:  " : "",
-                   err->context != NULL ? err->context : "");
+                   err->hint != NULL ? err->hint : "", context != NULL ? "\nCONTEXT:  " : "",
+                   context != NULL ? context : "");
     text[utf8_complete(text, strlen(text))] = '\0';
     WorkerReport *report = worker_report(w);
     report->state = WORKER_FAILED;
