@@ -8,7 +8,7 @@
 #include "raft/group_int.h"
 
 enum {
-    BATCH_US = 30 * 1000, /* from one append to the next */
+    BATCH_US = 100 * 1000, /* from one append to the next */
     BATCH_ENTRIES_MAX = 16,
     BATCHED_ENTRY_BYTES_MAX = ENTRY_RECORDS_BYTES / BATCH_ENTRIES_MAX,
     URGENT_US = 100 * 1000,

@@ -16,7 +16,7 @@
 
 enum {
     NOTICE_DELAY_US = 2000,
-    BUSY_NOTICE_DELAY_US = 20 * 1000,
+    BUSY_NOTICE_DELAY_US = 50 * 1000,
     INELIGIBLE_TIMEOUTS = 3,
     QUEUED_BYTES_MAX = 2 * ENTRY_RECORDS_BYTES, /* beyond it, appends wait in the log instead of in memory */
 };

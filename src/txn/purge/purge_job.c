@@ -16,6 +16,9 @@ enum {
      * that the last pass could not purge either.
      */
     STUCK_TURNS = 10,
+    /* Waking up costs more than purging a few transactions, so a low rate of them is purged in larger batches. */
+    BATCH_TRANSACTIONS = 64,
+    BATCH_TURNS_MAX = 10,
     SAY_EVERY_US = 10000000,
     CHUNKS_PER_MB = (1 << 20) / UNDO_CHUNK_BYTES,
 };
@@ -84,6 +87,16 @@ static uint64_t count_ended(TxnSystem *ts)
            atomic_load_explicit(&ts->aborts, memory_order_relaxed);
 }
 
+/* The length of the next sleep, if `n_ended` transactions have ended during one of `turns`. */
+static unsigned next_turns(unsigned turns, uint64_t n_ended)
+{
+    if (n_ended == 0) {
+        return MIN(2 * turns, IDLE_TURNS);
+    }
+    const uint64_t turns_for_batch = (uint64_t)turns * BATCH_TRANSACTIONS / n_ended;
+    return (unsigned)MAX(1, MIN(turns_for_batch, BATCH_TURNS_MAX));
+}
+
 void purge_main(void *arg)
 {
     TxnSystem *ts = arg;
@@ -98,7 +111,7 @@ void purge_main(void *arg)
         const uint64_t ended_before = ended, left_before = job.left;
         ended = count_ended(ts);
         idle += turns;
-        turns = ended != ended_before ? 1 : MIN(2 * turns, IDLE_TURNS);
+        turns = next_turns(turns, ended - ended_before);
         if (ts->stop || (ended == seen && idle < IDLE_TURNS)) {
             continue;
         }

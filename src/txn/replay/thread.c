@@ -10,7 +10,7 @@
 
 enum {
     RUN_RECORDS = 1024, /* between two calls of ReplayHooks.advanced, at most */
-    NAP_US = 20000,
+    NAP_US = 50000,
     INTERRUPT_LOOK_US = 10000,
     SHORTAGE_PAUSE_US = 10000,
     SHORTAGE_US = 30000000,
