@@ -4,26 +4,80 @@
  * A commit needs a majority. Each further member costs the leader two messages, and itself a sync, for every entry. So while
  * the voters that answered first are a majority, the appends to the others gather in their backlog (send.c) and leave as one.
  * When a commit is late, all batches leave, and whoever answers first is needed from then on. Only the time of sending changes.
+ *
+ * At moderate rates every voter has answered before the next entry, so the leader has a choice. A voter that answers much more
+ * slowly gets the batches. Voters of similar speed take turns, which divides the work evenly over the nodes.
  */
 #include "raft/group_int.h"
+
+#include "base/minmax.h"
 
 enum {
     BATCH_US = 100 * 1000, /* from one append to the next */
     BATCH_ENTRIES_MAX = 16,
     BATCHED_ENTRY_BYTES_MAX = ENTRY_RECORDS_BYTES / BATCH_ENTRIES_MAX,
     URGENT_US = 100 * 1000,
+    ANSWERS_IN_MEAN = 8,
+    /* Answer times that differ by less than half, plus this much, count as similar. */
+    SIMILAR_ANSWER_US = 250,
 };
+
+/* ---- answer times ---- */
+
+void raft_batch_note_append(RaftGroup *g, Link *link, const RaftMessage *append)
+{
+    if (link->timed_index == 0) {
+        link->timed_index = append->index + append->entry_count;
+        link->timed_since_us = g->now_us;
+    }
+}
+
+void raft_batch_note_answer(RaftGroup *g, Link *link)
+{
+    if (link->timed_index == 0 || link->match < link->timed_index) {
+        return;
+    }
+    const int64_t taken_us = MIN(g->now_us - link->timed_since_us, BATCH_US);
+    link->answer_us += (taken_us - link->answer_us) / ANSWERS_IN_MEAN;
+    link->timed_index = 0;
+}
+
+static bool is_much_slower(const Link *link, const Link *other)
+{
+    return link->answer_us > other->answer_us + other->answer_us / 2 + SIMILAR_ANSWER_US;
+}
+
+/* ---- batches ---- */
+
+static bool is_up_to_date(const RaftGroup *g, const Link *link)
+{
+    return link->match >= g->commit && !link_has_backlog(link);
+}
+
+/* May commits rely on `voter` while `spare` gets batches? */
+static bool can_stand_in(const RaftGroup *g, const Link *voter, const Link *spare)
+{
+    if (voter->id == g->id) {
+        return true;
+    }
+    if (voter == spare || !is_up_to_date(g, voter)) {
+        return false;
+    }
+    if (!is_up_to_date(g, spare) || is_much_slower(spare, voter)) {
+        return true;
+    }
+    const bool has_turn = voter->batch_begun_us >= spare->batch_begun_us || g->now_us < voter->urgent_until_us;
+    return has_turn && !is_much_slower(voter, spare);
+}
 
 static bool majority_stands_without(const RaftGroup *g, const Link *spare)
 {
-    uint32_t voters = 0, prompt = 0;
+    uint32_t voters = 0, standing = 0;
     for (uint32_t i = 0; i < g->members.count; i++) {
-        const Link *link = &g->links[i];
-        const bool is_prompt = link->id == g->id || (link->match >= g->commit && !link_has_backlog(link));
         voters += g->members.at[i].voter;
-        prompt += g->members.at[i].voter && link != spare && is_prompt;
+        standing += g->members.at[i].voter && can_stand_in(g, &g->links[i], spare);
     }
-    return prompt > voters / 2;
+    return standing > voters / 2;
 }
 
 static bool may_wait(const RaftGroup *g, const Link *link, const RaftMessage *append)
@@ -44,6 +98,9 @@ void raft_batch_decide(RaftGroup *g, Link *link, const RaftMessage *append)
         link->urgent_until_us = g->now_us + group_timeout_us(g);
     }
     link->batch_due_us = may_wait(g, link, append) ? link->append_us + BATCH_US : 0;
+    if (link->batch_due_us != 0 && !link_has_backlog(link)) {
+        link->batch_begun_us = g->now_us;
+    }
 }
 
 void raft_batch_urge(RaftGroup *g, Link *link)

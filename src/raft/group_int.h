@@ -33,6 +33,10 @@ typedef struct Link {
     uint64_t append_turn;                     /* the last turn in which an append left */
     int64_t append_us;                        /* when it left */
     int64_t batch_due_us;                     /* the backlog is a batch that gathers until then; 0 = it is not */
+    int64_t batch_begun_us;                   /* when its last batch began to gather */
+    uint64_t timed_index;                     /* the last entry of the append whose answer is being timed; 0 = none */
+    int64_t timed_since_us;                   /* when that append left */
+    int64_t answer_us;                        /* a moving average of those times */
     int64_t urgent_until_us;                  /* before then no batch begins */
     uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
     uint64_t helped_context;                  /* the last ReadIndex whose majority included this member */
@@ -250,6 +254,9 @@ static inline bool link_has_backlog(const Link *link)
  * before the append joins the member's backlog.
  */
 void raft_batch_decide(RaftGroup *g, Link *link, const RaftMessage *append);
+/* These measure how soon a member answers. The first is called when entries leave, the second when link->match rises. */
+void raft_batch_note_append(RaftGroup *g, Link *link, const RaftMessage *append);
+void raft_batch_note_answer(RaftGroup *g, Link *link);
 /* Ends the member's batch. For a while afterwards the member gets each entry at once. */
 void raft_batch_urge(RaftGroup *g, Link *link);
 /* Ends the batches that are due, or that a commit may wait for. */

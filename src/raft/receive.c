@@ -70,6 +70,7 @@ static void receive_append_answer(RaftGroup *g, const RaftMessage *message)
     Link *link = raft_members_link(g, message->peer);
     if (link != NULL && !message->reject && message->term == g->lead.term && message->index > link->match) {
         link->match = message->index;
+        raft_batch_note_answer(g, link);
     }
     step(g, message);
 }

@@ -98,6 +98,7 @@ static void send_now(RaftGroup *g, Link *link, const RaftMessage *append)
     link->commit_sent = append->commit;
     link->append_turn = g->turns;
     link->append_us = g->now_us;
+    raft_batch_note_append(g, link, append);
     if (!raft_send_message(g, append)) {
         link->backlog_after = link->backlog_last = 0;
         if (g->turn.command_count < TURN_COMMANDS_MAX / 2) {

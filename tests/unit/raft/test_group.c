@@ -92,6 +92,35 @@ static void the_follower_that_no_commit_needs_gets_batches(Rig *rig)
     rig_check_all(rig);
 }
 
+/* Commits come so seldom that both followers have answered before the next. Returns the share of node 2 in their syncs. */
+static double share_of_syncs_at_a_moderate_rate(Rig *rig)
+{
+    rig->write_every_us = 8000;
+    rig_write(rig, 50);
+    const uint64_t of_both = syncs_of_followers(rig), of_one = counts_of(&rig->at[2]).syncs;
+    rig_write(rig, 300);
+    return (double)(counts_of(&rig->at[2]).syncs - of_one) / (double)(syncs_of_followers(rig) - of_both);
+}
+
+static void similar_followers_get_batches_in_turns(Rig *rig)
+{
+    make_disks_fast(rig);
+    const double share = share_of_syncs_at_a_moderate_rate(rig);
+    ASSERT(share > 0.4 && share < 0.6);
+    rig_check_all(rig);
+}
+
+static void the_slower_follower_gets_the_batches(Rig *rig)
+{
+    for (int slow = 2; slow <= 3; slow++) {
+        make_disks_fast(rig);
+        simdisk_set_latency(rig->at[slow].f->disk, 0, 0, 4000);
+        const double share = share_of_syncs_at_a_moderate_rate(rig);
+        ASSERT((slow == 2 ? share : 1 - share) < 0.25);
+    }
+    rig_check_all(rig);
+}
+
 static void a_batch_delays_neither_commits_nor_reads(Rig *rig)
 {
     enum { SOON_US = 5000 };
@@ -730,6 +759,8 @@ int main(void)
         STORY(a_commit_costs_one_message_for_each_follower, 3),
         STORY(so_does_a_commit_at_a_moderate_rate, 3),
         STORY(the_follower_that_no_commit_needs_gets_batches, 3),
+        STORY(similar_followers_get_batches_in_turns, 3),
+        STORY(the_slower_follower_gets_the_batches, 3),
         STORY(a_batch_delays_neither_commits_nor_reads, 3),
         STORY(a_dead_leader_is_replaced, 3),
         STORY(a_killed_leader_is_replaced_within_a_timeout, 3),
