@@ -22,7 +22,7 @@ from program_tenants import BY_NAME, program_tenants
 from restoring import RARELY, restored
 from tenants import LATENESS_SECONDS, PgbenchTenant, say
 
-SETTLE_SECONDS = 900
+MOVE_SECONDS, SETTLE_SECONDS = 300, 900
 
 
 class Soak:
@@ -60,7 +60,7 @@ class Soak:
         goal = random.choice(self.ask(f"SELECT group_id FROM rustdb_replicas EXCEPT {place}"))
         before = time.time()
         self.ask(f"SELECT rustdb_move_database('{name}', {goal[0]})")
-        wait_until(lambda: time.sleep(0.2) or self.ask(place) == [goal], f"the move of {name}", SETTLE_SECONDS)
+        wait_until(lambda: time.sleep(0.2) or self.ask(place) == [goal], f"the move of {name}", MOVE_SECONDS)
         return before, time.time()
 
     def suffer_fault(self):

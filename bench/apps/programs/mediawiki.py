@@ -82,9 +82,10 @@ class MediaWiki(Program):
         user.token = token(user, "csrf")
 
     def visit(self, user: User) -> None:
-        page = f"Page{user.skewed(PAGES)}"
+        number = user.skewed(PAGES)
+        page, linked = f"Page{number}", f"Page{min(number, 100)}"  # A page that nothing links to would give 404.
         titles = [page, *(f"Page{user.random.randint(1, PAGES)}" for _ in range(3)), f"{page}&action=history",
-                  f"Special:WhatLinksHere/{page}", "Special:RecentChanges", "Special:Watchlist",
+                  f"Special:WhatLinksHere/{linked}", "Special:RecentChanges", "Special:Watchlist",
                   f"Special:Contributions/User{user.skewed(USERS)}",
                   f"Special:Search&fulltext=1&search=word{user.random.randint(50, 500)}"]
         user.get(*(f"/index.php?title={title}" for title in titles),
