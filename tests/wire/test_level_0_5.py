@@ -65,7 +65,8 @@ def pgoutput_sends_users_types_as_text():
     c.query("select pg_create_logical_replication_slot('typed', 'pgoutput', true)")
     c.query("insert into typed values (row(1))")
     mark = """select chr(get_byte(data, 8)) from pg_logical_slot_peek_binary_changes('typed', null, null,
-              'proto_version', '1', 'publication_names', 'typed', 'binary', 'on') where get_byte(data, 0) = ascii('I')"""
+              'proto_version', '1', 'publication_names', 'typed', 'binary', 'on')
+              where get_byte(data, 0) = ascii('I')"""
     expect(c, mark, "t")
     if raise_level(c):
         expect(c, mark, "b")

@@ -38,7 +38,8 @@ def load_temporary(session: Any, name: str, frame: Any) -> None:
 
 def run(session: Any, variables: Mapping[str, Any], query: Callable[[], T], loaded: frozenset[str] = frozenset()) -> T:
     """Runs the query atomically. If it lacks a table that a frame is named after, it runs again with a copy of that."""
-    if not session.has_behavior("named_frames"):  # A program may rely on the error to learn that it must load the frame.
+    # A program of an earlier release may rely on the error to learn that it has yet to load the frame of that name.
+    if not session.has_behavior("named_frames"):
         return atomic.run(session, query)
     try:
         return atomic.run(session, query)

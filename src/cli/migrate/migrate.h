@@ -137,8 +137,8 @@ typedef struct Migration {
     const MigrateOptions *given;
     struct Report *report;
     unsigned n_jobs;
-    bool is_lenient;  /* the compatibility_level of the target lacks strict_migration */
-    bool follows_ddl; /* it has followed_ddl */
+    bool is_lenient;          /* the compatibility_level of the target lacks strict_migration */
+    bool follows_ddl;         /* it has followed_ddl */
     bool ignores_tablespaces; /* it lacks migrated_tablespaces */
     Error err;
     Budget budget;

@@ -25,7 +25,8 @@ Status extension_find_control(Ddl *d, Str name, ExtensionControl *out)
 {
     const char *directory = NULL;
     TRY(script_directory(d->s, d->cx, &directory));
-    TRY(extension_control(d->cx, directory, name, setting_has_behavior(d->s->settings, BEHAVIOR_newer_extensions), out));
+    TRY(extension_control(d->cx, directory, name, setting_has_behavior(d->s->settings, BEHAVIOR_newer_extensions),
+                          out));
     if (out->name != NULL) {
         const int format = out->built_in != NULL ? out->built_in->format : feature_format(FEATURE_EXTENSION_SCRIPTS);
         return catalog_require_format(d->v->catalog, format, "extension", out->name, d->cx->err);

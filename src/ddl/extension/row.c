@@ -32,7 +32,8 @@ static Status agree(Ddl *d, ExtensionRow *io, Configuration *io_configuration)
     /* Release 0.5 would take any flag for ROW_IS_RELOCATABLE. insert_row needs none while the format is its. */
     const bool tells_of_hiding = io->hides_built_in && is_usable(d, extension_named(io->name));
     const uint32_t flags = (io->is_relocatable ? ROW_IS_RELOCATABLE : 0U) |
-                           (io->adds_supplement ? ROW_ADDS_SUPPLEMENT : 0U) | (tells_of_hiding ? ROW_HIDES_BUILT_IN : 0U);
+                           (io->adds_supplement ? ROW_ADDS_SUPPLEMENT : 0U) |
+                           (tells_of_hiding ? ROW_HIDES_BUILT_IN : 0U);
     uint32_t numbers[] = {io->oid, io->owner, io->schema, flags};
     Str required = {(const char *)io->required, io->n_required * sizeof *io->required};
     Str *const texts[] = {

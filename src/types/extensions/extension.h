@@ -98,7 +98,7 @@ typedef struct Extension {
     const char *requires;                    /* as in a control file; NULL = nothing */
     const char *script;                      /* SQL that makes further objects, which get ordinary OIDs; NULL = none */
     const ExtensionSupplement *supplement;   /* NULL = none */
-    const char *const *later_functions;      /* of its scripts since release 0.5, which users may displace; ends in NULL */
+    const char *const *later_functions;      /* that its scripts have gained, for displace.c; the last is NULL */
     const char *omitted;                     /* for extension_omitting: a pattern of FNM_EXTMATCH; NULL = none */
     const ExtensionDictionary *dictionary;   /* NULL = none */
     const ExtensionLibraries *libraries;     /* NULL = none */
