@@ -151,6 +151,24 @@ def databases_follow_the_nodes():
             assert cluster.leader().rows("SELECT count(*) FROM t", database=name) == [(str(done[name]),)]
 
 
-SLOW_CASES = a_database_that_keeps_running_ddl_is_left_where_it_is, databases_follow_the_nodes
+def the_sizes_of_many_databases_are_not_measured_for_each_query():
+    def grows_at_once():
+        before = int(one(admin, size))
+        admin.query("INSERT INTO filler SELECT generate_series(1, 50000)")
+        return int(one(admin, size)) > before
+
+    size = "SELECT bytes FROM rustdb_databases WHERE name = 'postgres'"
+    with spread_server(PROGRAM) as server, connect(server) as admin:
+        admin.query("CREATE TABLE filler (k int)")
+        create_databases(server, *(f"d{n}" for n in range(101)))
+        assert not grows_at_once()
+        expect(admin, "SELECT count(bytes) FROM rustdb_databases WHERE name ~ '^d'", "101")
+        for n in range(5):
+            admin.query(f"DROP DATABASE d{n}")
+        assert grows_at_once()
+
+
+SLOW_CASES = (a_database_that_keeps_running_ddl_is_left_where_it_is, databases_follow_the_nodes,
+              the_sizes_of_many_databases_are_not_measured_for_each_query)
 tap.run(a_single_server_lists_its_databases, existing_databases_spread_and_then_stay,
         work_counts_as_load_and_waiting_does_not, *(SLOW_CASES if sys.argv[2:] == ["all"] else ()))

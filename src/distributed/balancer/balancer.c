@@ -69,7 +69,7 @@ Status balancer_sample(Ctx *cx, Engine *e, Balancer *b)
 static Status survey(Ctx *cx, Engine *e, Balancer *b)
 {
     DatabaseReports reports;
-    TRY(sample(cx, e, b, REPORT_ALL, &reports));
+    TRY(sample(cx, e, b, loads_scope_for_sizes(&b->loads), &reports));
     for (uint32_t i = 0; i < reports.n; i++) {
         if (!reports.v[i].has_answered) {
             return ST_OK;
@@ -81,8 +81,9 @@ static Status survey(Ctx *cx, Engine *e, Balancer *b)
     }
     for (const DatabaseReport *r = reports.v; r < reports.v + reports.n; r++) {
         Surveyed *found = &b->surveyed.v[b->surveyed.n++];
-        *found = (Surveyed){.database = r->database, .bytes = r->bytes, .obstacle = r->obstacle};
+        *found = (Surveyed){.database = r->database, .obstacle = r->obstacle};
         (void)loads_get(&b->loads, r->database, &found->load);
+        (void)loads_get_size(&b->loads, r->database, &found->bytes);
     }
     b->surveyed_us = os_monotonic_us();
     return ST_OK;

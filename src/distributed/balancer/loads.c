@@ -12,9 +12,14 @@
 /* The past counts 1/e after this time. */
 static constexpr double DECAY_US = 300e6;
 
+/* A database takes about 2 ms to measure, so a client that polls the sizes of many uses under 1 % of a processor. */
+enum { ALWAYS_MEASURED_MAX = 100, SIZES_KEPT_US_PER_DATABASE = 300 * 1000 };
+
 struct DatabaseLoad {
     DatabaseReport last; /* that was answered, if any was */
     double busy_us, observed_us;
+    bool has_size;
+    uint64_t bytes;
 };
 
 void loads_init(DatabaseLoads *out_loads, Budget *budget)
@@ -78,6 +83,13 @@ Status loads_update(Ctx *cx, DatabaseLoads *loads, const DatabaseReports *report
     for (uint32_t i = 0; i < reports->n; i++) {
         const DatabaseLoad *known = find_locked(loads, reports->v[i].database);
         v[i] = known != NULL ? advance(*known, &reports->v[i]) : (DatabaseLoad){.last = reports->v[i]};
+        if (reports->has_sizes && reports->v[i].has_answered) {
+            v[i].has_size = true;
+            v[i].bytes = reports->v[i].bytes;
+        }
+    }
+    if (reports->has_sizes) {
+        loads->sized_us = os_monotonic_us();
     }
     DatabaseLoad *old = loads->v;
     const uint32_t n_old = loads->n;
@@ -94,6 +106,25 @@ bool loads_get(DatabaseLoads *loads, Oid database, double *out_load)
     const DatabaseLoad *load = find_locked(loads, database);
     const bool is_known = load != NULL && load->observed_us > 0;
     *out_load = is_known ? load->busy_us / load->observed_us : 0;
+    mutex_unlock(&loads->mutex);
+    return is_known;
+}
+
+ReportScope loads_scope_for_sizes(DatabaseLoads *loads)
+{
+    mutex_lock(&loads->mutex);
+    const bool are_recent = loads->n > ALWAYS_MEASURED_MAX && loads->sized_us != 0 &&
+                            os_monotonic_us() - loads->sized_us < (int64_t)loads->n * SIZES_KEPT_US_PER_DATABASE;
+    mutex_unlock(&loads->mutex);
+    return are_recent ? REPORT_OBSTACLES : REPORT_ALL;
+}
+
+bool loads_get_size(DatabaseLoads *loads, Oid database, uint64_t *out_bytes)
+{
+    mutex_lock(&loads->mutex);
+    const DatabaseLoad *load = find_locked(loads, database);
+    const bool is_known = load != NULL && load->has_size;
+    *out_bytes = is_known ? load->bytes : 0;
     mutex_unlock(&loads->mutex);
     return is_known;
 }

@@ -38,7 +38,7 @@ static Status put_database(Ctx *cx, CatView *v, const Reporting *r, const CatDat
     if (r->scope == REPORT_ALL) {
         TRY(sysinfo_database_sizes(cx, v, row->database, MEASURE_DISK, &sizes));
     }
-    if (r->scope == REPORT_ALL && MAX(row->owner, GROUP_HOME) == r->here) {
+    if (r->scope != REPORT_TIMES && MAX(row->owner, GROUP_HOME) == r->here) {
         TRY(move_obstacle_of(cx, v, &r->obstacles, row->database, &obstacle));
     }
     wire_put_u32(r->answer, row->database);
@@ -78,7 +78,7 @@ static Status report_here(Ctx *cx, Engine *e, ReportScope scope, StrBuf *answer)
     u64map_init(&r.busy_times, cx->budget);
     u64map_init(&r.obstacles.by_database, cx->budget);
     Status st = database_busy_times(e, &r.busy_times) ? ST_OK : ctx_nomem(cx, r.busy_times.count * sizeof(uint64_t));
-    if (st == ST_OK && scope == REPORT_ALL) {
+    if (st == ST_OK && scope != REPORT_TIMES) {
         st = move_obstacles_collect(cx, e, &r.obstacles);
     }
     if (st == ST_OK) {
@@ -133,7 +133,7 @@ static Status list_databases(void *listing, Ctx *cx, CatView *v)
         }
     }
     TRY(catalog_database_oids(cx, v, &oids, &n));
-    l->reports = (DatabaseReports){ARENA_ARRAY(l->arena, DatabaseReport, n + 1U), n};
+    l->reports = (DatabaseReports){.v = ARENA_ARRAY(l->arena, DatabaseReport, n + 1U), .n = n};
     if (l->reports.v == NULL) {
         return ctx_nomem(cx, n * sizeof *l->reports.v);
     }
@@ -217,6 +217,7 @@ Status reports_collect(Ctx *cx, Engine *e, ReportScope scope, DatabaseReports *o
     for (uint32_t i = 0; i < l.groups.n; i++) {
         TRY(collect_from(cx, e, l.groups.v[i], scope, &l.reports));
     }
+    l.reports.has_sizes = scope == REPORT_ALL;
     *out_reports = l.reports;
     return ST_OK;
 }

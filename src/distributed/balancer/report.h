@@ -14,18 +14,18 @@ typedef struct DatabaseReport {
     uint32_t node;     /* which has answered; 0 on a single server */
     int64_t read_us;   /* monotonic, of this process */
     uint64_t busy_us;  /* as of database_busy_times */
-    /* Only with REPORT_ALL: */
-    uint64_t bytes;
-    MoveObstacle obstacle;
+    MoveObstacle obstacle; /* unless the scope is REPORT_TIMES */
+    uint64_t bytes;        /* only with REPORT_ALL */
 } DatabaseReport;
 
 typedef struct DatabaseReports {
     DatabaseReport *v; /* by OID */
     uint32_t n;
+    bool has_sizes; /* The scope was REPORT_ALL. */
 } DatabaseReports;
 
-/* The numbers are sent. REPORT_ALL reads the page map of every relation. */
-typedef enum ReportScope { REPORT_TIMES = 0, REPORT_ALL = 1 } ReportScope;
+/* The numbers are sent. REPORT_ALL reads a page of every relation, which takes milliseconds for each database. */
+typedef enum ReportScope { REPORT_TIMES = 0, REPORT_OBSTACLES = 1, REPORT_ALL = 2 } ReportScope;
 
 /*
  * Asks all groups, in transactions of its own, and returns a report for each database in cx->arena. A group that has no

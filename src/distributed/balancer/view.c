@@ -11,23 +11,27 @@ static StrView view_of(const char *text)
     return strview_make(text, (uint32_t)strlen(text));
 }
 
-/* `loads` may be NULL. */
-static Status add_database(FnCtx *fx, SrfState *state, const DatabaseReport *report, DatabaseLoads *loads)
+/* `loads` may be NULL if the report has the size. */
+static Status add_database(FnCtx *fx, SrfState *state, const DatabaseReport *report, bool is_measured,
+                           DatabaseLoads *loads)
 {
     Session *s = fx->cx->session;
     CatObject database;
     double load = 0;
+    uint64_t bytes = report->bytes;
     TRY(catalog_object(fx->cx, &s->view, CAT_DATABASE, report->database, &database));
     if (database.oid == 0) {
         return ST_OK;
     }
-    const bool has_load = loads != NULL && loads_get(loads, report->database, &load);
+    const bool has_load =
+        loads != NULL && partitioner_has_placed_databases(s->engine) && loads_get(loads, report->database, &load);
+    const bool has_size = report->has_answered && (is_measured || loads_get_size(loads, report->database, &bytes));
     const char *reason = move_obstacle_text(report->obstacle);
     const StrView name = view_of(database.name), obstacle = view_of(reason != NULL ? reason : "");
     const void *cells[] = {&name,
                            &report->group,
                            report->node != 0 ? &report->node : NULL,
-                           report->has_answered ? &report->bytes : NULL,
+                           has_size ? &bytes : NULL,
                            has_load ? &load : NULL,
                            reason != NULL ? &obstacle : NULL};
     return srf_add(fx, state, cells);
@@ -41,13 +45,14 @@ static Status get_databases(FnCtx *fx, SrfState *state, const void *const *value
     if (s == NULL) {
         return ST_OK;
     }
-    DatabaseLoads *loads = partitioner_has_placed_databases(s->engine) ? &s->engine->partitioner->balancer.loads : NULL;
-    TRY(reports_collect(fx->cx, s->engine, REPORT_ALL, &reports));
+    DatabaseLoads *loads = s->engine->partitioner != NULL ? &s->engine->partitioner->balancer.loads : NULL;
+    const ReportScope scope = loads != NULL ? loads_scope_for_sizes(loads) : REPORT_ALL;
+    TRY(reports_collect(fx->cx, s->engine, scope, &reports));
     if (loads != NULL) {
         TRY(loads_update(fx->cx, loads, &reports));
     }
     for (uint32_t i = 0; i < reports.n; i++) {
-        TRY(add_database(fx, state, &reports.v[i], loads));
+        TRY(add_database(fx, state, &reports.v[i], reports.has_sizes, loads));
     }
     return ST_OK;
 }
