@@ -318,10 +318,20 @@ static void follow_database(Connection *c)
     }
 }
 
+static void end_as_terminated(Connection *c)
+{
+    Error problem;
+    err_clear(&problem);
+    (void)err_set(&problem, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
+    connection_end(c, &problem);
+}
+
 bool move_reserve_database(Connection *c)
 {
     const DatabaseAccess access = session_reserve_database(pg(c)->session);
-    if (UNLIKELY(access == DATABASE_IS_HELD)) {
+    if (UNLIKELY(access == DATABASE_IS_HELD) && c->terminated) {
+        end_as_terminated(c);
+    } else if (UNLIKELY(access == DATABASE_IS_HELD)) {
         task_wake_at(c, os_monotonic_us() + HELD_POLL_US);
     } else if (UNLIKELY(access == DATABASE_HAS_LEFT)) {
         follow_database(c);

@@ -537,7 +537,8 @@ static Turn take_turn(Connection *c, uint32_t bits)
     if (c->fd >= 0 && !c->ending) {
         more = serve(c);
     }
-    if (UNLIKELY(pg(c)->is_fenced) && c->fd >= 0 && is_idle(c)) {
+    /* A block that has failed or is chained has no transaction yet, but its session cannot move. */
+    if (UNLIKELY(pg(c)->is_fenced) && c->fd >= 0 && is_idle(c) && session_status(pg(c)->session) == 'I') {
         session_release_database(pg(c)->session);
     }
     if (UNLIKELY(c->throttle.marked > 0) && !more && is_held(c)) {

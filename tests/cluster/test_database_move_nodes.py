@@ -10,6 +10,7 @@ import contextlib
 import os
 import pathlib
 import re
+import select
 import signal
 import subprocess
 import sys
@@ -17,7 +18,7 @@ import tempfile
 import threading
 
 import tap
-from answers import expect, one, rows, wait_until
+from answers import expect, fails, one, rows, wait_until
 from database_moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, job_of, move, order, stopping_at
 from pgwire import PgError
 from placement import spread_cluster
@@ -115,6 +116,54 @@ def no_reader_on_a_follower_fails():
             stop.set()
         for future in running:
             future.result()
+
+
+def a_block_without_a_transaction_keeps_its_database():
+    def is_delayed():
+        return job_of(admin, job, "state <> 'running' or detail ~ 'waiting for long transactions'") == "t"
+
+    create("chained", 2)
+    with session("chained") as c, session() as admin:
+        c.query("begin; commit and chain")
+        job = order(admin, "chained", 3)
+        wait_until(is_delayed, "the wait for the chained block")
+        c.query("insert into keyed values (1, 1); commit")
+        await_job(admin, job)
+        fails(c, "begin; select 1 / 0", "22012")
+        job = order(admin, "chained", 2)
+        wait_until(is_delayed, "the wait for the failed block")
+        expect(c, "rollback; select v from keyed", "1")
+        await_job(admin, job)
+
+
+def a_paused_session_can_be_terminated():
+    create("paused", 2)
+    with session("paused") as c, session() as admin:
+        pid = one(c, "select pg_backend_pid()")
+        with stopping_at(admin, SWITCHING):
+            job = order(admin, "paused", 3)
+            await_stage(admin, SWITCHING)
+            expect(admin, f"select pg_terminate_backend({pid}, 60000)", "t")
+        await_job(admin, job)
+
+
+def a_follower_that_misses_the_switch_ends_its_readers():
+    create("missed", 2)
+    busy = leader_of(1), leader_of(2)
+    follower = next(node for node in cluster.running() if node not in busy)
+    with session() as admin, contextlib.ExitStack() as stack:
+        readers = [stack.enter_context(contextlib.closing(follower.local(database="missed"))) for _ in range(3)]
+        readers[0].query("begin")
+        readers[1].query("begin; select from keyed")
+        fails(readers[2], "begin; select 1 / 0", "22012")
+        follower.pause()
+        try:
+            move(admin, "missed", 1)
+        finally:
+            follower.resume()
+        for reader in readers:
+            assert select.select([reader.sock], [], [], 60)[0], "the reader still blocks replay"
+    cluster.settle()
 
 
 def a_move_is_ordered_from_the_database_itself():
@@ -260,12 +309,14 @@ def the_pause_under_pgbench():
 
 
 CASES = [no_transaction_fails_under_load, a_long_reader_on_a_follower_delays_the_switch_only,
-         no_reader_on_a_follower_fails, a_move_is_ordered_from_the_database_itself]
+         no_reader_on_a_follower_fails, a_block_without_a_transaction_keeps_its_database,
+         a_move_is_ordered_from_the_database_itself]
 if HAS_PLANTS:
-    CASES += [the_source_serves_no_old_row_once_the_target_has_committed,
+    CASES += [a_paused_session_can_be_terminated, the_source_serves_no_old_row_once_the_target_has_committed,
               the_source_fails_over_while_its_part_is_prepared]
 if IS_LONG:
-    CASES += [scheduled_jobs_and_projections_go_on, the_pause_under_pgbench]
+    CASES += [scheduled_jobs_and_projections_go_on, a_follower_that_misses_the_switch_ends_its_readers,
+              the_pause_under_pgbench]
 if IS_LONG and HAS_PLANTS:
     CASES.append(moves_outlast_the_death_of_each_party)
 with tempfile.TemporaryDirectory() as FAULTS:

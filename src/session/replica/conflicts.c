@@ -4,6 +4,8 @@
  * As in PostgreSQL, a running statement is cancelled with 40001. A session that holds on, because it waits for its client or has gone back
  * to a savepoint, is ended with the same code.
  */
+#include "catalog/shard/database_owner.h"
+#include "session/cluster/ownership.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica_int.h"
 
@@ -24,29 +26,37 @@ static void pause_longer(int64_t *io_pause_us)
 /* It ends a session that is idle too, with an error of the session's own making, which INTR_TERMINATE does not. */
 enum { INTR_ENDS = INTR_TRANSACTION_TIMEOUT };
 
+typedef struct Eviction {
+    uint32_t reason;
+    bool insists;       /* A running statement is not only cancelled. */
+    bool of_bare_block; /* A transaction block counts even if it has no transaction: a new one, or one that has failed. */
+} Eviction;
+
 /* Returns the interrupt that ends the session's transaction, or 0 if it has none or has been sent that one. */
-static uint32_t interrupt_for(Engine *e, int32_t pid, bool insists)
+static uint32_t interrupt_for(Engine *e, int32_t pid, Eviction how)
 {
     uint32_t bit = 0;
     mutex_lock(&e->sessions_mutex);
     Session *s = sessions_find_locked(e, pid);
     if (s != NULL) {
         spin_lock(&s->own->activity_lock);
-        bit = s->own->activity.active         ? (insists ? INTR_ENDS : INTR_CANCEL)
+        bit = s->own->activity.active         ? (how.insists ? INTR_ENDS : INTR_CANCEL)
               : s->own->activity.block != 'I' ? INTR_ENDS
                                               : 0;
+        const bool is_idle_in_block = !s->own->activity.active && s->own->activity.block != 'I';
         spin_unlock(&s->own->activity_lock);
-        bit = atomic_load(&s->own->cluster.replica_use) == USE_AS_FOLLOWER ? bit & ~atomic_load(&s->intr) : 0;
+        const bool is_reader = atomic_load(&s->own->cluster.replica_use) == USE_AS_FOLLOWER;
+        bit = is_reader || (is_idle_in_block && how.of_bare_block) ? bit & ~atomic_load(&s->intr) : 0;
     }
     mutex_unlock(&e->sessions_mutex);
     return bit;
 }
 
-static void evict(Replica *r, int32_t pid, uint32_t reason, bool insists)
+static void evict(Replica *r, int32_t pid, Eviction how)
 {
-    const uint32_t bit = interrupt_for(r->engine, pid, insists);
+    const uint32_t bit = interrupt_for(r->engine, pid, how);
     if (bit != 0) {
-        (void)engine_interrupt(r->engine, pid, bit | reason);
+        (void)engine_interrupt(r->engine, pid, bit | how.reason);
     }
 }
 
@@ -110,6 +120,7 @@ static bool is_between_statements(const Session *s)
 void session_yield_to_replay(Session *s)
 {
     if (atomic_load(&s->own->cluster.replica_use) == USE_AS_FOLLOWER && is_between_statements(s) && blocks_replay(s)) {
+        session_release_database(s);
         block_failed_whole(s);
         atomic_store(&s->own->cluster.replica_use, USE_YIELDED);
         session_idle(s);
@@ -130,6 +141,7 @@ typedef struct Waiting {
     Replica *replica;
     Ctx *cx;
     int64_t late_since_us; /* 0: the readers still have time */
+    bool is_for_ownership; /* A block keeps that lock from its first message to its last. */
     bool is_blocked;
 } Waiting;
 
@@ -138,7 +150,8 @@ static void meet_blocker(void *arg, int32_t pid)
     Waiting *w = arg;
     w->is_blocked = true;
     if (w->late_since_us != 0) {
-        evict(w->replica, pid, INTR_FOR_REPLAY, os_monotonic_us() - w->late_since_us > CANCEL_PATIENCE_US);
+        const bool insists = os_monotonic_us() - w->late_since_us > CANCEL_PATIENCE_US;
+        evict(w->replica, pid, (Eviction){INTR_FOR_REPLAY, insists, w->is_for_ownership});
     }
 }
 
@@ -169,7 +182,7 @@ static void clear_the_way(void *arg)
 Status conflicts_lock(Ctx *cx, Replica *r, const LockTag *tag)
 {
     Ctx own;
-    Waiting w = {.replica = r, .cx = &own};
+    Waiting w = {.replica = r, .cx = &own, .is_for_ownership = catalog_is_ownership_tag(tag)};
     ctx_init(&own, cx->err, cx->budget, NULL);
     own.intr = cx->intr;
     own.owner = &w;
@@ -234,7 +247,7 @@ void conflicts_end_readers(Replica *r)
         Found f = {0};
         sessions_each(r->engine, note_session, &f);
         for (unsigned i = 0; i < f.n && waited_us >= PROMOTION_GRACE_US; i++) {
-            evict(r, f.pids[i], INTR_FOR_PROMOTION, waited_us >= PROMOTION_PATIENCE_US / 2);
+            evict(r, f.pids[i], (Eviction){INTR_FOR_PROMOTION, waited_us >= PROMOTION_PATIENCE_US / 2, false});
         }
         if (!f.any || is_last) {
             return;
