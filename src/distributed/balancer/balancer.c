@@ -279,7 +279,8 @@ Status balancer_step(Ctx *cx, Engine *e, Balancer *b, const ShardLayout *layout,
     }
     await(b, "the groups to report the loads of their databases");
     TRY(balancer_sample(cx, e, b));
-    if (b->surveyed.n == 0 && os_monotonic_us() - b->first_sample_us >= OBSERVED_US_MIN) {
+    const bool has_choice = active.n > 1; /* In a restore all databases go to the home group, whatever their loads. */
+    if (b->surveyed.n == 0 && (!has_choice || os_monotonic_us() - b->first_sample_us >= OBSERVED_US_MIN)) {
         TRY(survey(cx, e, b));
     }
     return b->surveyed.n > 0 ? order_next(cx, e, b, layout, io_roster) : ST_OK;
