@@ -232,6 +232,17 @@ def a_prepared_transaction_keeps_its_database_until_it_ends():
         assert copy.run("TABLE promised", database="shop") == []
 
 
+def a_restore_ends_although_a_move_fails_again_and_again():
+    function = "CREATE OR REPLACE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN {}; END'"
+    sql(f"{function.format('$1')}; CREATE INDEX ON notes (f(id)); {function.format('$1 / 0')}", "shop")
+    backup = back_up("failing")
+    sql("DROP FUNCTION f CASCADE", "shop")
+    with Archiving(PROGRAM, "--set", "archive_directory=") as copy:
+        told = copy.restore(backup)
+        assert "division by zero" in told and "have not moved" in told
+        assert ask(copy.start(), STATE, "mail") == sql(STATE, "mail")
+
+
 def an_encrypted_backup_is_searched():
     key = FOLDER / "key"
     key.write_text(os.urandom(32).hex() + "\n", encoding="utf-8")
@@ -277,7 +288,7 @@ LONG = (a_transaction_is_found_after_a_move, a_transaction_of_another_database_i
         a_backup_within_the_change_of_owner_has_the_database_once,
         each_group_is_restored_on_a_node_of_its_own, a_node_is_checked_with_all_its_groups,
         a_prepared_transaction_keeps_its_database_until_it_ends, the_groups_of_one_server_are_checked_and_repaired,
-        an_encrypted_backup_is_searched)
+        a_restore_ends_although_a_move_fails_again_and_again, an_encrypted_backup_is_searched)
 os.environ["RDB_PLANT"] = "move_stages"
 with (tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder,
       spread_cluster(PROGRAM, *OPTIONS, "--set", f"archive_directory={folder}/archive") as c):

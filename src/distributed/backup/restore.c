@@ -92,22 +92,48 @@ static Status count_left(Ctx *cx, Engine *e, uint32_t *out_left)
     return ST_OK;
 }
 
+typedef struct Gathering {
+    uint32_t n_left;
+    PartitionerTotals totals;
+    uint64_t log_bytes;       /* when they last counted as progress */
+    int64_t progress_us;      /* when there last was any */
+    int64_t failing_since_us; /* the first failure since something has last moved; 0 = none */
+} Gathering;
+
+/* A growing log is progress, unless the move that wrote it fails. Otherwise its repetitions would never end the wait. */
+static void note_progress(Gathering *g, Engine *e, uint32_t n_left)
+{
+    const PartitionerTotals totals = partitioner_totals(e);
+    const uint64_t log_bytes = local_groups_log_bytes(e); /* it falls when a group is deleted */
+    const int64_t now_us = os_monotonic_us();
+    const bool has_moved = n_left != g->n_left || totals.n_moved != g->totals.n_moved;
+    if (has_moved || log_bytes < g->log_bytes || log_bytes - g->log_bytes >= PROGRESS_BYTES) {
+        g->log_bytes = log_bytes;
+        g->progress_us = now_us;
+    }
+    if (has_moved) {
+        g->failing_since_us = 0;
+    } else if (totals.n_failures != g->totals.n_failures) {
+        if (g->failing_since_us == 0) {
+            g->failing_since_us = now_us;
+        }
+        g->progress_us = g->failing_since_us;
+    }
+    g->n_left = n_left;
+    g->totals = totals;
+}
+
 static Status await_moves(Ctx *cx, Engine *e, bool *out_is_whole)
 {
-    uint32_t n_left = 0;
-    uint64_t seen_bytes = local_groups_log_bytes(e);
-    TRY(count_left(cx, e, &n_left));
-    for (int64_t seen_us = os_monotonic_us(); n_left > 0 && os_monotonic_us() - seen_us < PATIENCE_US;) {
-        const uint32_t n_before = n_left;
+    Gathering g = {.log_bytes = local_groups_log_bytes(e), .progress_us = os_monotonic_us()};
+    TRY(count_left(cx, e, &g.n_left));
+    while (g.n_left > 0 && os_monotonic_us() - g.progress_us < PATIENCE_US) {
+        uint32_t n_left = 0;
         os_sleep_us(LOOK_EVERY_US);
         TRY(count_left(cx, e, &n_left));
-        const uint64_t log_bytes = local_groups_log_bytes(e); /* it falls when a group is deleted */
-        if (n_left != n_before || log_bytes < seen_bytes || log_bytes - seen_bytes >= PROGRESS_BYTES) {
-            seen_bytes = log_bytes;
-            seen_us = os_monotonic_us();
-        }
+        note_progress(&g, e, n_left);
     }
-    *out_is_whole = n_left == 0;
+    *out_is_whole = g.n_left == 0;
     return ST_OK;
 }
 

@@ -166,6 +166,16 @@ bool partitioner_has_placed_databases(Engine *e)
     return e->partitioner != NULL && atomic_load(&e->partitioner->has_placed_databases);
 }
 
+PartitionerTotals partitioner_totals(Engine *e)
+{
+    Partitioner *p = e->partitioner;
+    ASSERT(p != NULL);
+    mutex_lock(&p->mutex);
+    const PartitionerTotals totals = {p->counts.shards + p->counts.databases, p->counts.failures};
+    mutex_unlock(&p->mutex);
+    return totals;
+}
+
 void partitioner_write_metrics(Engine *e, StrBuf *out)
 {
     Partitioner *p = e->partitioner;

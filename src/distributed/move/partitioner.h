@@ -34,6 +34,15 @@ bool partitioner_has_shards(Engine *e);
 /* Returns whether, as of the manager's last pass, a group other than the home group owns a database or may get one. */
 bool partitioner_has_placed_databases(Engine *e);
 
+/* What the partition manager has done since it started. */
+typedef struct PartitionerTotals {
+    uint64_t n_moved; /* shards and databases */
+    uint64_t n_failures;
+} PartitionerTotals;
+
+/* Returns those totals. The engine has a partition manager. */
+PartitionerTotals partitioner_totals(Engine *e);
+
 /* The move that is under way. */
 typedef struct ShardMove {
     Oid database;         /* 0 = none */
