@@ -52,8 +52,9 @@ STATUS catalog_note_owner_change(Ctx *cx, CatView *v, Oid database);
 
 /* The modes of the ownership lock. */
 static constexpr LockMode OWNERSHIP_USE = LOCK_ROW_SHARE;
-static constexpr LockMode OWNERSHIP_PAUSE = LOCK_EXCLUSIVE;         /* excludes the leader's users, and is not logged */
-static constexpr LockMode OWNERSHIP_CHANGE = LOCK_ACCESS_EXCLUSIVE; /* is logged, so it excludes those of followers too */
+static constexpr LockMode OWNERSHIP_PAUSE = LOCK_EXCLUSIVE; /* excludes the leader's users, and is not logged */
+static constexpr LockMode OWNERSHIP_CHANGE =
+    LOCK_ACCESS_EXCLUSIVE; /* is logged, so it excludes those of followers too */
 
 /* Returns the tag of the database's ownership lock. It is that of a table, so that weak locks take the fast path. */
 LockTag catalog_ownership_tag(Oid database);

@@ -20,9 +20,9 @@ typedef struct OidTape {
      * In a member: a new sequence of which home has reserved numbers, so that this group's own copy may give them out.
      */
     Oid lent_sequence;
-    bool wrote_permanent; /* the definition has written a catalog row of an object that is not temporary */
-    bool made_temporary;  /* it has created a temporary object */
-    uint64_t digest;      /* of the permanent objects that it has created and dropped, and its shared rows */
+    bool wrote_permanent;   /* the definition has written a catalog row of an object that is not temporary */
+    bool made_temporary;    /* it has created a temporary object */
+    uint64_t digest;        /* of the permanent objects that it has created and dropped, and its shared rows */
     uint64_t shared_digest; /* of those rows alone */
 } OidTape;
 

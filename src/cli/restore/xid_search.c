@@ -60,8 +60,9 @@ static Status recover_group(Ctx *cx, const XidSearch *s, GroupId group, Restore 
 {
     const Recovery recovery = recovery_of(s);
     TRY(copy_group(cx, s, io_restore, group, io_restore->finds_only ? COPY_NO_PAGES : COPY_ALL));
-    const Status st = group == GROUP_HOME ? recover_home(cx, &recovery, io_restore, fn, arg)
-                                          : recover_further_group(cx, &recovery, group, io_restore, fn, arg, io_restore);
+    const Status st = group == GROUP_HOME
+                          ? recover_home(cx, &recovery, io_restore, fn, arg)
+                          : recover_further_group(cx, &recovery, group, io_restore, fn, arg, io_restore);
     return st == ST_OK || st == ST_END ? st : backup_name_group(st, group, cx->err);
 }
 

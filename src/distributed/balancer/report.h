@@ -10,10 +10,10 @@ typedef struct DatabaseReport {
     Oid database;
     GroupId group; /* its owner, or the home group for a common database */
     bool is_placed;
-    bool has_answered; /* that group; otherwise the rest is zero */
-    uint32_t node;     /* which has answered; 0 on a single server */
-    int64_t read_us;   /* monotonic, of this process */
-    uint64_t busy_us;  /* as of database_busy_times */
+    bool has_answered;     /* that group; otherwise the rest is zero */
+    uint32_t node;         /* which has answered; 0 on a single server */
+    int64_t read_us;       /* monotonic, of this process */
+    uint64_t busy_us;      /* as of database_busy_times */
     MoveObstacle obstacle; /* unless the scope is REPORT_TIMES */
     uint64_t bytes;        /* only with REPORT_ALL */
 } DatabaseReport;

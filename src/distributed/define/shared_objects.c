@@ -218,7 +218,8 @@ Status definition_run_shared(Session *s, const char *name, const AstNode *tree, 
     if (must_stand_alone(tree)) { /* A participant cannot tell. */
         TRY(session_prevent_block(s, name));
     }
-    return run_with_record(&(SharedDefinition){.session = s, .scope = definition_scope(tree), .body = text, .run = run, .arg = arg});
+    return run_with_record(
+        &(SharedDefinition){.session = s, .scope = definition_scope(tree), .body = text, .run = run, .arg = arg});
 }
 
 /* ---- stand-ins, and DROP ROLE ---- */
