@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "catalog/extension/available.h"
+#include "catalog/upgrade/features.h"
 #include "os/file.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
@@ -279,9 +280,9 @@ static Status read_primary(Ctx *cx, const char *directory, Str name, ExtensionCo
 
 Status extension_control(Ctx *cx, const char *directory, Str name, bool newer_ones_hide, ExtensionControl *out)
 {
-    enum { FORMAT_OF_RELEASE_0_5 = 6 };
+    const int first_newer = feature_format(FEATURE_FOREIGN_DATA); /* release 0.6 began it, with dblink and others */
     const Extension *x = extension_named(name);
-    if (x != NULL && (newer_ones_hide || x->format <= FORMAT_OF_RELEASE_0_5)) {
+    if (x != NULL && (newer_ones_hide || x->format < first_newer)) {
         return describe_built_in(cx, x, out);
     }
     TRY(read_primary(cx, directory, name, out));
