@@ -1,5 +1,6 @@
 /*
- * txn/commit_record.h: the timestamps of commit records and the tables of changes, for code that reads the WAL outside recovery.
+ * txn/commit_record.h: the timestamps of commits and the tables of changes, for code that reads the WAL outside
+ * recovery.
  */
 #ifndef RDB_TXN_COMMIT_RECORD_H
 #define RDB_TXN_COMMIT_RECORD_H

@@ -11,10 +11,10 @@
  * All members have the same rows of rdb_database, and a distributed transaction changes them.
  *
  * Invariants
- * O1  A session uses its database only while it holds the *ownership lock* in mode OWNERSHIP_USE, and has found since it
- *     took the lock that this group may serve the database (session/cluster/ownership.h).
- * O2  A transaction that changes a database's owner holds that lock in mode OWNERSHIP_CHANGE in each group that gains or
- *     loses the database. A prepared part keeps the lock across a failover.
+ * O1  A session uses its database only while it holds the *ownership lock* in mode OWNERSHIP_USE, and has found since
+ *     it took the lock that this group may serve the database (session/cluster/ownership.h).
+ * O2  A transaction that changes a database's owner holds that lock in mode OWNERSHIP_CHANGE in each group that gains
+ *     or loses the database. A prepared part keeps the lock across a failover.
  * O3  The databases from before OID_FIRST_NORMAL, which are template1 and postgres, are always common.
  */
 #ifndef RDB_CATALOG_SHARD_DATABASE_OWNER_H
@@ -50,11 +50,10 @@ STATUS catalog_put_database_owner(Ctx *cx, CatView *v, const CatDatabaseOwner *r
 /* Tells the cache that the view's transaction writes the database's row by other means. */
 STATUS catalog_note_owner_change(Ctx *cx, CatView *v, Oid database);
 
-/* The modes of the ownership lock. */
+/* The modes of the ownership lock. The last two exclude the leader's users. Only the last is logged for followers. */
 static constexpr LockMode OWNERSHIP_USE = LOCK_ROW_SHARE;
-static constexpr LockMode OWNERSHIP_PAUSE = LOCK_EXCLUSIVE; /* excludes the leader's users, and is not logged */
-static constexpr LockMode OWNERSHIP_CHANGE =
-    LOCK_ACCESS_EXCLUSIVE; /* is logged, so it excludes those of followers too */
+static constexpr LockMode OWNERSHIP_PAUSE = LOCK_EXCLUSIVE;
+static constexpr LockMode OWNERSHIP_CHANGE = LOCK_ACCESS_EXCLUSIVE;
 
 /* Returns the tag of the database's ownership lock. It is that of a table, so that weak locks take the fast path. */
 LockTag catalog_ownership_tag(Oid database);

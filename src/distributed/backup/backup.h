@@ -110,8 +110,8 @@ STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
 STATUS restore_further_members(Ctx *cx, Engine *e, GroupList *out_members);
 
 /*
- * Tells whether a transaction of this engine's group that has changed these tables may have run in the database. That is
- * so if the group runs the database's sessions, unless the tables point to other databases only.
+ * Tells whether a transaction of this engine's group that has changed these tables may have run in the database. That
+ * is so if the group runs the database's sessions, unless the tables point to other databases only.
  */
 STATUS restore_may_have_run_in(Ctx *cx, Engine *e, const char *database, const RestoreTables *tables, bool *out_may);
 typedef Status RestoredDatabaseFn(void *arg, Ctx *cx, Engine *owner, const char *database);

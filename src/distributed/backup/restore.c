@@ -100,7 +100,7 @@ typedef struct Gathering {
     int64_t failing_since_us; /* the first failure since something has last moved; 0 = none */
 } Gathering;
 
-/* A growing log is progress, unless the move that wrote it fails. Otherwise its repetitions would never end the wait. */
+/* A growing log is progress, unless the move that wrote it fails. Otherwise its repetitions would count for ever. */
 static void note_progress(Gathering *g, Engine *e, uint32_t n_left)
 {
     const PartitionerTotals totals = partitioner_totals(e);

@@ -37,7 +37,7 @@ DatabasesHandler databases_serve_put_owner, databases_serve_drop_copy, databases
 DatabasesHandler databases_serve_lend_oids, databases_serve_has_author, databases_serve_dependents;
 DatabasesHandler databases_serve_list, databases_serve_fill, databases_serve_report;
 
-/* Sets *out_is to whether the session's group may run sessions of the database, by the rows that its transaction sees. */
+/* Sets *out_is to whether the session's group may run sessions of the database, as its transaction sees it. */
 STATUS databases_is_served_here(Session *s, Oid database, bool *out_is);
 
 typedef struct DatabasesRequest {

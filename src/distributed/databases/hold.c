@@ -1,8 +1,8 @@
 /*
  * distributed/databases/hold.c: waiting for the transactions of a database, and keeping new ones out (see owners.h).
  *
- * Replay cancels the readers that are in the way of a logged ACCESS EXCLUSIVE lock. So a hold that reaches the followers
- * first logs the *entry lock*, which no reader keeps. It logs the ownership lock only when their readers have ended.
+ * Replay cancels the readers that are in the way of a logged ACCESS EXCLUSIVE lock. So a hold for all replicas
+ * first logs the *entry lock*, which no reader keeps. It logs the ownership lock only when the readers have ended.
  */
 #include "distributed/databases/databases_int.h"
 #include "session/cluster/database_users.h"

@@ -2,7 +2,7 @@
  * session/cluster/database_users.h: waiting for the transactions that use a database, at the leader and on followers.
  *
  * A *user* is a transaction or a reservation that holds the database's ownership lock (ownership.h). Only those that
- * exist when a wait begins are waited for, so a wait holds nobody up. Waits poll, because they must not queue for the lock.
+ * exist when a wait begins are waited for, so a wait holds nobody up.
  */
 #ifndef RDB_SESSION_CLUSTER_DATABASE_USERS_H
 #define RDB_SESSION_CLUSTER_DATABASE_USERS_H

@@ -52,8 +52,8 @@ static Status pass_entry(Ctx *cx, Ownership *o, Oid database, LockWait wait, int
 }
 
 /*
- * A follower looks at the entry lock after it has the ownership lock. So either the session sees the one, or the leader's
- * question for users sees the other. An offloaded statement passes, because its transaction at the leader is a user.
+ * A follower looks at the entry lock after it has the ownership lock. So a session that finds the entry open is
+ * among the users for which the leader then waits. An offloaded statement passes, since its client is such a user.
  */
 static Status acquire(Ctx *cx, Session *s, Ownership *o, LockWait wait, int64_t timeout_us)
 {

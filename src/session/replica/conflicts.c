@@ -28,9 +28,8 @@ enum { INTR_ENDS = INTR_TRANSACTION_TIMEOUT };
 
 typedef struct Eviction {
     uint32_t reason;
-    bool insists; /* A running statement is not only cancelled. */
-    bool
-        of_bare_block; /* A transaction block counts even if it has no transaction: a new one, or one that has failed. */
+    bool insists;       /* A session that runs a statement is ended too. */
+    bool of_bare_block; /* A block without a transaction counts too: a new one, or one that has failed. */
 } Eviction;
 
 /* Returns the interrupt that ends the session's transaction, or 0 if it has none or has been sent that one. */

@@ -47,8 +47,9 @@ typedef struct Restore {
     bool finds_only;
     /* Is the record a commit, and when was it made? Storage does not know the records of transactions. */
     bool (*commit_time)(const WalRecord *record, int64_t *out_us);
-    Ts (*commit_ts)(const WalRecord *record);                         /* of a commit; may be NULL */
-    bool (*changed_table)(const WalRecord *record, ObjId *out_table); /* with finds_only */
+    Ts (*commit_ts)(const WalRecord *record); /* of a commit; may be NULL */
+    /* Does the record change rows, and in which table? Only finds_only needs it. */
+    bool (*changed_table)(const WalRecord *record, ObjId *out_table);
 
     /* Results. */
     Lsn reached;
