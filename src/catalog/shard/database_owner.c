@@ -225,7 +225,7 @@ Status catalog_view_refresh_owner(Ctx *cx, CatView *v, bool *out_is_here)
         *out_is_here = true;
         return ST_OK;
     }
-    CatDatabaseOwner row;
+    CatDatabaseOwner row = {0};
     Arena arena;
     Ctx sub = *cx;
     arena_init(&arena, cx->budget, PAGE_BYTES);

@@ -94,6 +94,7 @@ Status databases_serve_report(Session *s, Oid database, WireReader *r, StrBuf *a
     const unsigned scope = wire_take_u8(r);
     (void)database;
     TRY(wire_check(&s->cx, r, scope <= REPORT_ALL));
+    ASSERT(scope <= REPORT_ALL);
     return report_here(&s->cx, s->engine, (ReportScope)scope, answer);
 }
 

@@ -14,6 +14,7 @@ static Status take_terms(Session *s, WireReader *r, HoldTerms *out_terms)
     const uint64_t patience_us = wire_take_u64(r);
     const unsigned scope = wire_take_u8(r);
     TRY(wire_check(&s->cx, r, patience_us <= PATIENCE_US_MAX && scope <= HOLD_ALL_REPLICAS));
+    ASSERT(scope <= HOLD_ALL_REPLICAS);
     *out_terms = (HoldTerms){(HoldScope)scope, (int64_t)patience_us};
     return ST_OK;
 }

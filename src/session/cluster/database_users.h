@@ -7,6 +7,7 @@
 #ifndef RDB_SESSION_CLUSTER_DATABASE_USERS_H
 #define RDB_SESSION_CLUSTER_DATABASE_USERS_H
 
+#include "catalog/shard/groups.h"
 #include "session/engine/engine.h"
 
 /* Waits up to `patience_us` for the database's present users in this engine, and tells whether they have ended. */

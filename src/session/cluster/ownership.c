@@ -79,6 +79,7 @@ static Status lock_and_check(Ctx *cx, Session *s, LockWait wait, int64_t timeout
     Ownership *o = NULL;
     bool is_here = false;
     TRY(ownership_get(cx, s, &o));
+    ASSERT(o != NULL);
     if (o->is_locked) {
         return ST_OK;
     }
