@@ -3,6 +3,7 @@
     tests/wire/test_migrate_deployments.py PROGRAM
 """
 import contextlib
+import re
 
 import oracle
 import tap
@@ -127,7 +128,8 @@ def status_names_the_change_and_the_retained_log():
             return any(name.startswith("WAL of the slot") for name in findings(events, "warning"))
         wait_until(warns, "the receiver is stuck")
         advice = {e["object"]: e["advice"] for e in events if e["event"] == "finding"}
-        assert "`last integer`" in findings(events)["TABLE public.t"] and facts(events)["log_kept_bytes"] > 0
+        assert re.search("only the (source|target) has `last integer`$", findings(events)["TABLE public.t"])
+        assert facts(events)["log_kept_bytes"] > 0
         assert "changed" in advice["TABLE public.t"] and "dropped" in advice["VIEW public.v"]
         assert "Run start" in advice["TABLE public.t"]
         x.run("abort", "--wait", "1")

@@ -355,6 +355,12 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
     const bool differ_in_comma = str_eq(line_at(there->sql + line), line_at(here->sql + line));
     const Str x = line_at(differ_in_comma ? next_line(there->sql + line) : there->sql + line);
     const Str y = line_at(differ_in_comma ? next_line(here->sql + line) : here->sql + line);
+    const bool source_list_ends = text_begins(x.p, ")"), target_list_ends = text_begins(y.p, ")");
+    if (differ_in_comma && source_list_ends != target_list_ends) {
+        const Str extra = source_list_ends ? y : x;
+        return arena_printf(&m->arena, "it differs: only the %s has `%.*s`", source_list_ends ? "target" : "source",
+                            (int)utf8_clip(extra.p, extra.len, BYTES_SHOWN), extra.p);
+    }
     return arena_printf(&m->arena, "it differs: the source has `%.*s`, and the target `%.*s`",
                         (int)utf8_clip(x.p, x.len, BYTES_SHOWN), x.p, (int)utf8_clip(y.p, y.len, BYTES_SHOWN), y.p);
 }
