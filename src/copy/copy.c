@@ -421,9 +421,20 @@ static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
                           : ctx_nomem(&c->s->cx, len);
 }
 
+/* A source is read up to its size, which a pipe or a device does not have. Opening a pipe could not be cancelled either. */
+static Status check_source(Copy *c)
+{
+    UserFile file;
+    if (strcmp(c->file, "/dev/null") != 0 && user_file_stat(c->file, NULL, &file) == ST_WRONG_OBJECT_TYPE) {
+        return fail(c, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a regular file", c->file);
+    }
+    return ST_OK;
+}
+
 Status copy_open_source(Copy *c, Vfs **out_folder, File **out_file)
 {
     const char *name = "";
+    TRY(check_source(c));
     Status st = open_folder(c, &name, out_folder);
     if (st == ST_OK) {
         st = vfs_open(*out_folder, name, FILE_READONLY, &c->s->error, out_file);
@@ -471,6 +482,9 @@ Status copy_run(Copy *c)
     Vfs *vfs = NULL;
     File *f = NULL;
     const char *name = "", *draft = NULL;
+    if (c->from) {
+        TRY(check_source(c));
+    }
     TRY(name_draft(c, &draft));
     char *portion = mem_alloc(budget, FILE_PORTION_BYTES);
     Status st = portion != NULL ? open_folder(c, &name, &vfs) : ctx_nomem(&c->s->cx, FILE_PORTION_BYTES);

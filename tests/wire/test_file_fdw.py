@@ -2,6 +2,7 @@
 
     tests/wire/test_file_fdw.py PROGRAM
 """
+import os
 import pathlib
 import sys
 import tempfile
@@ -28,6 +29,18 @@ def each_scan_reads_the_file_anew():
     expect(c, "execute q")
     path.unlink()
     fails(c, "execute q", "58P01")
+
+
+def a_pipe_is_refused():
+    c = SERVER.connect()
+    path = define(c, "piped", "a int", b"")
+    path.unlink()
+    os.mkfifo(path)
+    with path.open("r+b", buffering=0) as pipe:
+        pipe.write(b"1\n")
+        fails(c, "table piped", "42809", "not a regular file")
+        fails(c, f"create temp table loaded (a int); copy loaded from '{path}'", "42809", "not a regular file")
+    c.query("create temp table emptied (a int); copy emptied from '/dev/null'")
 
 
 def the_options_are_those_of_copy():
@@ -99,4 +112,4 @@ if __name__ == "__main__":
         SERVER.connect().query("create extension file_fdw; create server files foreign data wrapper file_fdw")
         tap.run(each_scan_reads_the_file_anew, the_options_are_those_of_copy, only_the_wanted_fields_must_be_valid,
                 a_long_file_is_read_in_pieces, a_file_is_a_partition_that_cannot_change,
-                naming_a_file_takes_a_privilege)
+                naming_a_file_takes_a_privilege, a_pipe_is_refused)
