@@ -186,6 +186,15 @@ Status client_receive(Client *c, Error *err, ClientMessage *out_message)
     return st == ST_WOULD_BLOCK ? err_set(err, ST_CONNECTION_FAILURE, "timeout expired") : st;
 }
 
+void client_shrink_buffers(Client *c)
+{
+    strbuf_reset(&c->out);
+    if (c->at == c->in.len) {
+        strbuf_reset(&c->in);
+        c->at = 0;
+    }
+}
+
 /* ---- the end ---- */
 
 static Status send_cancel(const Client *c, Stream *s, Error *err)

@@ -72,6 +72,8 @@ STATUS client_receive(Client *c, Error *err, ClientMessage *out_message);
  * message that has begun to arrive is not lost.
  */
 STATUS client_receive_within(Client *c, int wait_ms, Error *err, ClientMessage *out_message);
+/* Frees the buffers if long messages have made them large. The body of the last message becomes invalid. */
+void client_shrink_buffers(Client *c);
 
 /* ---- fields; each is taken off the front of *io ---- */
 

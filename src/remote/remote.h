@@ -30,6 +30,7 @@ typedef struct RemoteConnection {
     Session *session;
     Client *client;     /* for `state` and `version`; NULL once the connection is broken */
     uint32_t n_pending; /* requests whose ReadyForQuery has not been received */
+    bool has_error;     /* the server has reported one since the last request was sent, also if it was abandoned */
 
     /* Private. */
     ConnInfo info;

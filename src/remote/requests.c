@@ -133,13 +133,20 @@ static Status report(const Error *remote, Error *err)
     return ST_FDW_ERROR;
 }
 
-/* Takes the next message. It refuses the data of a COPY FROM, and counts the requests that have ended. */
+/*
+ * Takes the next message. It refuses the data of a COPY FROM, and counts the requests that have ended. The memory
+ * of a long row is given back then, because the connection may stay idle for long.
+ */
 static Status next_message(RemoteConnection *c, int wait_ms, Error *why, ClientMessage *out_message)
 {
     TRY(client_receive_within(c->client, wait_ms, why, out_message));
     if (out_message->type == 'Z' && c->n_pending > 0) {
         c->n_pending--;
+        out_message->body = STR_LIT("");
+        client_shrink_buffers(c->client);
+        strbuf_reset(&c->converted);
     }
+    c->has_error |= out_message->type == 'E';
     if (out_message->type == 'G') {
         static const char reason[] = "COPY is not supported on this connection";
         return client_send(c->client, 'f', reason, sizeof reason, why);
@@ -179,6 +186,7 @@ Status remote_send(RemoteConnection *c, Str messages, uint32_t n_requests, Error
     }
     err_clear(&why);
     c->n_pending += n_requests;
+    c->has_error = false;
     return client_send_reading(c->client, messages, &why) == ST_OK ? ST_OK : fail(c, &why, false, err);
 }
 
@@ -198,6 +206,7 @@ Status remote_send_query(RemoteConnection *c, Str sql, Error *err)
     }
     err_clear(&why);
     c->n_pending++;
+    c->has_error = false;
     return client_send_query(c->client, sql, &why) == ST_OK ? ST_OK : fail(c, &why, false, err);
 }
 
