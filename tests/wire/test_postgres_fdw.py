@@ -83,6 +83,17 @@ def a_join_sends_its_keys():
             assert transferred(c, query) == n, query
 
 
+def a_join_finds_values_that_their_local_type_changes():
+    for local, remote, value in [("numeric(10,2)", "numeric", "1 / 3.0"), ("numeric", "real", "0.1"),
+                                 ("text", "char(5)", "'a'"), ("text", "bool", "true"), ("text", "inet", "'10.0.0.1'"),
+                                 ("int", "text", "'7'"), ("timestamp(0)", "timestamp", "'2020-01-01 00:00:00.4'"),
+                                 ("date", "timestamp", "'2020-01-01 10:00'")]:
+        c = tables(f"k {local}", f"k {remote}")
+        c.query(f"insert into t values ({value})")
+        c.query("create table near as table f; analyze near")
+        assert one(c, "select count(*) from near join f using (k)") == "1", (local, remote)
+
+
 def names_and_values_stay_text():
     c = SERVER.connect()
     c.query(r'''create schema "a""; --"; create table "a""; --"."b'\" ("select" text, "c"")" text);
@@ -162,6 +173,29 @@ def cursors_share_a_connection():
     fails(c, "delete from f where current of a", "0A000")
     c.query("rollback; begin; declare b cursor with hold for select id from f order by 1; commit")
     expect(c, "fetch last b", "9")
+
+
+def a_cursor_survives_the_rollback_of_its_first_fetch():
+    c = tables(options=", fetch_size '2'")
+    c.query("insert into t select generate_series(1, 9)")
+    c.query("begin; declare a cursor for select id from f order by 1;"
+            " savepoint s; insert into f values (10); fetch a; rollback to s")
+    expect(c, "fetch 8 a", *map(str, range(2, 10)))
+    c.query("""commit; do $$ declare a cursor for select id from f order by 1; n int; begin
+        open a;
+        for i in 1..9 loop
+            begin fetch a into n; perform 1 / 0; exception when division_by_zero then end;
+            assert n = i;
+        end loop; end $$""")
+
+
+def an_idle_connection_keeps_no_long_row():
+    c = tables()
+    c.query("insert into t values (1, repeat('x', 16000000))")
+    used = "select used from rustdb_resources where name = 'memory_limit'"
+    before = int(one(c, used))
+    expect(c, "select length(s || left(random()::text, 0)) from f", "16000000")
+    assert int(one(c, used)) < before + 8000000
 
 
 def analyze_takes_a_sample():
@@ -401,7 +435,8 @@ if __name__ == "__main__":
                    " create user mapping for public server self options (password_required 'false')")
         tap.run(analyze_of_version_18_includes_foreign_children,
                 clauses_go_to_the_server, only_listed_extensions_are_sent, a_join_sends_its_keys,
-                names_and_values_stay_text, a_text_column_may_be_an_enum_there,
+                a_join_finds_values_that_their_local_type_changes, a_cursor_survives_the_rollback_of_its_first_fetch,
+                an_idle_connection_keeps_no_long_row, names_and_values_stay_text, a_text_column_may_be_an_enum_there,
                 a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file, cursors_share_a_connection,
                 analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored, triggers_see_the_rows,
                 a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,

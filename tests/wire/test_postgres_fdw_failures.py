@@ -56,6 +56,27 @@ def a_cancel_ends_the_remote_statement():
     fails(c, f"set statement_timeout = 50; table {far}", "57014")
 
 
+def a_cancelled_commit_ends_alike_on_all_servers():
+    c, watcher = SERVER.connect(), SERVER.connect()
+    c.query("""create table late (s text);
+        create function wait() returns trigger language plpgsql as $$ begin
+            perform pg_sleep(case new.s when 'second' then 0.1 else 600 end); return null;
+        exception when query_canceled then
+            if new.s = 'commits' then return null; end if; raise;
+        end $$;
+        create constraint trigger wait after insert on late initially deferred for each row execute function wait()""")
+    first, second = foreign_table(c, "", "late"), foreign_table(c, "", "late")
+    for outcome, state, n_rows in ("aborts", "57014", "0|0"), ("commits", None, "1|2"):
+        c.query(f"begin; insert into {first} values ('{outcome}'); insert into {second} values ('second');"
+                " insert into t values ('late')")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(sqlstate, c.query, "commit")
+            wait_for_session(watcher, f"application_name = '{first}' and wait_event = 'PgSleep'")
+            c.cancel()
+            assert running.result() == state
+        expect(c, "select count(*), (select count(*) from late) from t where s = 'late'", n_rows)
+
+
 def an_idle_connection_is_replaced():
     c = SERVER.connect()
     far = foreign_table(c, "")
@@ -174,6 +195,13 @@ def a_timeout_ends_every_wait():
             done.result()
 
 
+def a_commit_without_an_answer_has_an_unknown_outcome():
+    c = SERVER.connect()
+    with fake_server([LOGIN, READY, data_row(b"\0\1\0\0\0\1a")]) as options:
+        c.query(f"begin; table {foreign_table(c, options)}; set local statement_timeout = 300")
+        fails(c, "commit", "08007")
+
+
 # ---- rights ----
 
 def a_plain_role_needs_a_password_that_the_server_asks_for():
@@ -209,6 +237,21 @@ def a_view_uses_the_mapping_of_its_owner():
           "0A000", "two roles")
 
 
+def a_cursor_uses_the_mapping_of_the_role_that_opened_it():
+    c = SERVER.connect()
+    c.query(f"create role other login password '{SECRET}';"
+            " create view who as select current_user::text as s; grant select on who to public")
+    far = foreign_table(c, f", host '127.0.0.1', port '{SERVER.port}', dbname 'postgres'", "who",
+                        f"options (user 'other', password '{SECRET}')")
+    c.query(f"create user mapping for clerk server {far} options (user 'clerk', password '{SECRET}');"
+            " create function opened() returns refcursor security definer language plpgsql"
+            f" as $$ declare k refcursor = 'k'; begin open k for table {far}; return k; end $$")
+    expect(c, "begin; set local role clerk; select opened(); fetch k", "other")
+    for options, ending in ("", "fetch k"), ("with hold", "commit; fetch k"):
+        expect(c, f"rollback; begin; set local role clerk; declare k cursor {options} for table {far}; reset role;"
+               f" {ending}", "clerk")
+
+
 def only_a_superusers_server_may_name_files():
     c = SERVER.connect()
     for option in "passfile", "sslcert", "sslkey", "sslrootcert", "sslcrl", "service":
@@ -233,7 +276,8 @@ if __name__ == "__main__":
                    " grant all on t to clerk; create view slow as select pg_sleep(600)::text as s")
         tap.run(a_cancel_ends_the_remote_statement, an_idle_connection_is_replaced,
                 a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there,
-                an_embedded_database_has_no_default_server,
+                an_embedded_database_has_no_default_server, a_cancelled_commit_ends_alike_on_all_servers,
+                a_commit_without_an_answer_has_an_unknown_outcome, a_cursor_uses_the_mapping_of_the_role_that_opened_it,
                 wrong_answers_are_errors, a_timeout_ends_every_wait,
                 a_plain_role_needs_a_password_that_the_server_asks_for, a_view_uses_the_mapping_of_its_owner,
                 only_a_superusers_server_may_name_files, the_past_and_projections_are_refused,

@@ -13,6 +13,7 @@
  *  K2  For each local savepoint that is older than some remote work, the first of `savepoints` whose number is not less
  *      than its own was set before that work, and after all earlier work (`follow_savepoints`).
  *  K3  A connection that is lost after its transaction has done work is not replaced before the transaction ends.
+ *  K4  No rollback to a savepoint closes a remote portal whose local query goes on (`choose_fetch_rows` in reader.c).
  */
 #ifndef RDB_CONTRIB_POSTGRES_FDW_LINK_H
 #define RDB_CONTRIB_POSTGRES_FDW_LINK_H
@@ -105,6 +106,8 @@ typedef struct LinkKept {
 void link_put_parse(Link *link, Str sql, const Oid *types, uint32_t n_types);
 /* For a long statement that several requests of a transaction run: it is sent only if the server does not have it. */
 void link_put_kept_parse(Link *link, Str sql, LinkKept *io_kept);
+/* Asks for the RowDescription of the statement that was parsed last. */
+void link_put_describe(Link *link);
 void link_put_bind(Link *link, const char *portal, LinkValues values);
 void link_put_execute(Link *link, const char *portal, uint32_t rows_max);
 /* Appends a statement without parameters or rows, whose answer link_run keeps to itself. */
@@ -118,7 +121,7 @@ typedef struct LinkRequest {
     const char *sql; /* for the context of errors */
     void *arg;
     void (*write)(void *arg, Link *link);
-    /* Gets each DataRow, CommandComplete and PortalSuspended. */
+    /* Gets each RowDescription, DataRow, CommandComplete and PortalSuspended. */
     Status (*take)(void *arg, ClientMessage message);
 } LinkRequest;
 

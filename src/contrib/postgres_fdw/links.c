@@ -37,7 +37,7 @@ static Status is_superuser(Session *s, Oid role, bool *out_is)
 
 static Status find_login(Session *s, const ForeignRelation *relation, Arena *arena, Login *out_login)
 {
-    const Oid role = relation->role != 0 ? relation->role : s->view.role;
+    const Oid role = foreign_tables_role(s, relation);
     bool is_trusted = false;
     out_login->server = &relation->server;
     TRY(catalog_foreign_mapping(&s->cx, &s->view, arena, &relation->server, role, &out_login->mapping));
@@ -231,6 +231,7 @@ static Status prepare_link(Session *s, const ForeignRelation *relation, Arena *s
         return connect_link(*io_link, &login);
     }
     TRY(find_link(s, &login, io_link));
+    ASSERT(*io_link != NULL);
     return make_usable(*io_link, &login);
 }
 

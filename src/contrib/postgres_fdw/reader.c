@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
+#include "contrib/postgres_fdw/join_keys.h"
 #include "contrib/postgres_fdw/link.h"
 #include "contrib/postgres_fdw/row_queue.h"
 
@@ -120,27 +121,6 @@ static Status add_parameters(Reader *r, const ExprParam *params, StrBuf *text)
     return ST_OK;
 }
 
-/* These types have the same equality on every server, under every deterministic collation. */
-static bool can_send_keys(const ForeignKeys *keys)
-{
-    const Oid collation = keys->type.collation;
-    switch (keys->type.oid) {
-    case OID_TEXT:
-    case OID_VARCHAR:
-    case OID_BPCHAR: return collation == COLLATION_DEFAULT || collation == COLLATION_C || collation == COLLATION_POSIX;
-    case OID_INT2:
-    case OID_INT4:
-    case OID_INT8:
-    case OID_NUMERIC:
-    case OID_UUID:
-    case OID_BYTEA:
-    case OID_DATE:
-    case OID_TIMESTAMP:
-    case OID_TIMESTAMPTZ: return true;
-    default: return false;
-    }
-}
-
 static Status put_array(Reader *r, const ForeignKeys *keys, StrBuf *element, StrBuf *out)
 {
     FnCtx fx = {.cx = &r->session->cx, .arena = &r->scratch, .facts = &r->facts};
@@ -223,7 +203,9 @@ static Status compose(Reader *r, const ForeignRequest *request, StrBuf *text)
     strbuf_append(&r->sql, r->plan->text, parts->head_bytes);
     TRY(add_parameters(r, request->params, text));
     for (const ForeignKeys *keys = request->keys; keys != NULL && keys < request->keys + request->n_keys; keys++) {
-        if (can_send_keys(keys)) {
+        bool can_send = false;
+        TRY(join_keys_can_send(r->link, r->query->relation, keys, &can_send));
+        if (can_send) {
             TRY(add_keys(r, keys, has_where ? " AND " : " WHERE ", text));
             has_where = true;
         }
@@ -285,7 +267,10 @@ static Status fetch(Reader *r, void (*write)(void *arg, Link *link))
     return ST_OK;
 }
 
-/* A query that is not fetched in portions can also run in parallel on the server. */
+/*
+ * A query that is not fetched in portions can also run in parallel on the server. A cursor that is older than a savepoint
+ * fetches all its rows at once, because a rollback to that savepoint would close its remote portal (K4).
+ */
 static void choose_fetch_rows(Reader *r)
 {
     const ForeignQuery *q = r->query;
@@ -294,7 +279,11 @@ static void choose_fetch_rows(Reader *r)
                           (q->limit != NULL && expr_is_const(q->limit) && q->limit->u.value != NULL &&
                            q->limit->u.value->i64 <= (given >= 1 ? (int64_t)given : FIRST_FETCH_ROWS));
     r->fetches_grow = given < 1;
-    r->fetch_rows = is_short || q->command != FOREIGN_SELECT ? 0 : given >= 1 ? (uint32_t)given : FIRST_FETCH_ROWS;
+    if (is_short || q->command != FOREIGN_SELECT || foreign_tables_query_outlives_savepoint(r->session)) {
+        r->fetch_rows = 0;
+    } else {
+        r->fetch_rows = given >= 1 ? (uint32_t)given : FIRST_FETCH_ROWS;
+    }
 }
 
 Status pgfdw_start(ForeignReader *reader, const ForeignRequest *request)

@@ -82,6 +82,15 @@ void link_put_kept_parse(Link *link, Str sql, LinkKept *io_kept)
     link->parsed_last = name;
 }
 
+void link_put_describe(Link *link)
+{
+    StrBuf *out = &link->request;
+    const size_t start = begin_message(out, 'D');
+    strbuf_putc(out, 'S');
+    put_name(out, link->parsed_last);
+    end_message(out, start);
+}
+
 void link_put_bind(Link *link, const char *portal, LinkValues values)
 {
     StrBuf *out = &link->request;
@@ -166,7 +175,7 @@ static Status take_answers(Link *link, const LinkRequest *request, ClientMessage
     for (uint32_t n_skipped = 0; m.type != 'Z';) {
         if (m.type == 'C' && n_skipped < link->n_own_statements) {
             n_skipped++;
-        } else if (m.type == 'D' || m.type == 'C' || m.type == 's') {
+        } else if (m.type == 'T' || m.type == 'D' || m.type == 'C' || m.type == 's') {
             TRY(request->take(request->arg, m));
         }
         TRY(remote_receive(link->remote, err, &m));

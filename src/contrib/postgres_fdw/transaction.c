@@ -122,15 +122,74 @@ static Status send_commit(Link *link)
     return remote_send_query(link->remote, STR_LIT("COMMIT TRANSACTION"), &s->error);
 }
 
+/* The interrupts stay pending, and count again from the next statement or transaction on. */
+static void hold_off(Session *s, uint32_t interrupts)
+{
+    atomic_fetch_or(&s->cx.intr_masked, interrupts);
+}
+
+/* The server has been asked to cancel its COMMIT, but may have committed all the same. */
+static Status resolve_cancelled_commit(Link *link)
+{
+    Session *s = link->session;
+    if (remote_is_broken(link->remote)) {
+        err_clear(&s->error);
+        const Status st = err_set(&s->error, ST_TRANSACTION_RESOLUTION_UNKNOWN,
+                                  "it is unknown whether server \"%s\" has committed", link->server_name);
+        err_detail(&s->error, "The statement was cancelled or timed out, and the server has not answered. The local "
+                              "transaction is rolled back.");
+        return st;
+    }
+    if (link->remote->has_error) {
+        return ST_QUERY_CANCELED;
+    }
+    err_clear(&s->error);
+    hold_off(s, INTR_CANCEL | INTR_STATEMENT_TIMEOUT);
+    return ST_OK;
+}
+
 static Status await_commit(Link *link)
 {
     Error *err = &link->session->error;
-    const Status st = remote_finish(link->remote, err);
+    Status st = remote_finish(link->remote, err);
+    if (st == ST_QUERY_CANCELED) {
+        st = resolve_cancelled_commit(link);
+    }
     if (st != ST_OK) {
         frame_error_context(err, "remote SQL command: COMMIT TRANSACTION");
         return st;
     }
     forget_transaction(link);
+    return ST_OK;
+}
+
+/* Once one server may have committed, a timeout must not fail the others. Once all have, no cancel fails the local commit. */
+static Status commit_links(Session *s, Link *first)
+{
+    bool has_sent = false;
+    for (Link *link = first; link != NULL; link = link->next) {
+        if (!link->is_in_transaction) {
+            continue;
+        }
+        if (has_sent) {
+            hold_off(s, INTR_STATEMENT_TIMEOUT);
+        } else {
+            TRY(ctx_poll(&s->cx));
+        }
+        TRY(send_commit(link));
+        has_sent = true;
+        if (!link->commits_in_parallel) {
+            TRY(await_commit(link));
+        }
+    }
+    for (Link *link = first; link != NULL; link = link->next) {
+        if (link->is_in_transaction) {
+            TRY(await_commit(link));
+        }
+    }
+    if (has_sent) {
+        hold_off(s, INTR_CANCEL | INTR_STATEMENT_TIMEOUT);
+    }
     return ST_OK;
 }
 
@@ -146,20 +205,7 @@ static Status before_commit(Session *s)
             return refuse_lost(link);
         }
     }
-    for (Link *link = first; link != NULL; link = link->next) {
-        if (link->is_in_transaction) {
-            TRY(send_commit(link));
-        }
-        if (link->is_in_transaction && !link->commits_in_parallel) {
-            TRY(await_commit(link));
-        }
-    }
-    for (Link *link = first; link != NULL; link = link->next) {
-        if (link->is_in_transaction) {
-            TRY(await_commit(link));
-        }
-    }
-    return ST_OK;
+    return commit_links(s, first);
 }
 
 static Status before_prepare(Session *s)

@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "session/engine/part.h"
+#include "session/statement/statement_int.h"
 #include "settings/value.h"
 
 static const ForeignWrapper *wrapper_of(const Engine *e, const char *handler)
@@ -43,6 +44,23 @@ Status foreign_tables_describe(Ctx *cx, Arena *arena, const CatRelation *rel, Oi
     }
     *out_relation = relation;
     return ST_OK;
+}
+
+Oid foreign_tables_role(const Session *s, const ForeignRelation *relation)
+{
+    const Portal *query = s->own->frame->computing;
+    if (relation->role != 0) {
+        return relation->role;
+    }
+    const bool is_of_other_role = query != NULL && query->plan != NULL && query->plan->key.names.role != s->role;
+    return is_of_other_role ? query->plan->key.names.role : s->view.role;
+}
+
+bool foreign_tables_query_outlives_savepoint(const Session *s)
+{
+    const Portal *query = s->own->frame->computing;
+    const Block *b = &s->own->block;
+    return query != NULL && b->savepoints.n > 0 && query->level < b->savepoints.v[b->savepoints.n - 1].number;
 }
 
 Status foreign_tables_check_allowed(Session *s)

@@ -14,6 +14,12 @@ STATUS foreign_tables_describe(Ctx *cx, Arena *arena, const CatRelation *rel, Oi
 /* Fails with 55000 if the setting restrict_nonsystem_relation_kind lists foreign tables. */
 STATUS foreign_tables_check_allowed(Session *s);
 
+/* Returns the role whose user mapping serves the table. As in PostgreSQL, a cursor keeps the role that has opened it. */
+Oid foreign_tables_role(const Session *s, const ForeignRelation *relation);
+
+/* Returns whether the running query is older than a savepoint, and so would go on after a rollback to it. */
+bool foreign_tables_query_outlives_savepoint(const Session *s);
+
 /* The transactions that a wrapper has on other servers. Its state for a session begins with this. */
 typedef struct ForeignTransactions {
     /* Commits them. It is the last step before the local commit that may fail for a reason known beforehand. */
