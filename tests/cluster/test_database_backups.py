@@ -16,7 +16,7 @@ import tap
 from cluster import Cluster, wait_until
 from commit_steps import Steps
 from damage import Directory
-from database_moves import await_stage, stopping_at
+from database_moves import STAGES, SWITCHING, await_stage, stopping_at
 from placement import SPREAD, create_databases, spread_cluster
 from restoring import Archiving, restored, rustdb
 
@@ -28,7 +28,6 @@ SCHEMA = """CREATE TABLE notes (id serial PRIMARY KEY, body text);
 STATE = "SELECT count(*), max(id), min(body) FROM notes"
 WAIT = "SELECT rustdb_cluster_wait()"
 INSERTS = "SELECT new FROM rustdb_changes('{kept}') WHERE op = 'insert'"
-MOVE_STAGES, SWITCHING = range(11, 19), 16  # MoveStage in src/distributed/database_move
 
 
 def ask(server, sql, database="postgres", **more):
@@ -164,7 +163,7 @@ def a_dump_has_each_database_once():
 def each_stage_of_a_move_is_restored():
     if b"move_stages" not in pathlib.Path(PROGRAM).read_bytes():
         raise tap.Skip("only a build with slow checks stops a move")
-    for stage, goal in zip(MOVE_STAGES, (3, 1, 2) * len(MOVE_STAGES)):
+    for stage, goal in zip(STAGES, (3, 1, 2) * len(STAGES)):
         with contextlib.closing(c.leader().connect()) as admin, stopping_at(admin, stage):
             state, moment = write_everywhere()
             sql(f"SELECT rustdb_move_database('shop', {goal})")
