@@ -362,6 +362,8 @@ static STATUS grow_shape(Ctx *cx, CatView *v, StorageRow *s, int16_t attnum, con
     return storage_replace(cx, v, s, &s->storage, s->valid_from, &now);
 }
 
+static STATUS attribute_update(Ctx *cx, CatView *v, Oid table, int16_t attnum, const CatSet *sets, unsigned n);
+
 STATUS catalog_add_column(Ctx *cx, CatView *v, Oid table, const CatColumnNew *column, int16_t *out_attnum)
 {
     CatRelation *rel;
@@ -392,6 +394,11 @@ STATUS catalog_add_column(Ctx *cx, CatView *v, Oid table, const CatColumnNew *co
     }
     if (st == ST_OK && has_rows) {
         st = grow_shape(cx, v, &s, attnum, &t, column->fill);
+    }
+    const bool has_fill = column->fill != NULL && column->fill->state != HEAP_NULL;
+    if (st == ST_OK && has_rows && has_fill && rel->partitioning == NULL) {
+        /* The server does not read this. Migration tools learn from it that the default took no rewrite. */
+        st = attribute_update(cx, v, table, attnum, &(CatSet){pg_attribute_atthasmissing, cat_bool(true)}, 1);
     }
     if (st == ST_OK) {
         st = class_update(cx, v, table, pg_class_relnatts, cat_int2(attnum));
@@ -540,6 +547,7 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
                            {pg_attribute_attacl, {.state = HEAP_NULL}},
                            {pg_attribute_attfdwoptions, {.state = HEAP_NULL}},
                            {pg_attribute_attnotnull, cat_bool(false)},
+                           {pg_attribute_atthasmissing, cat_bool(false)},
                            {pg_attribute_atthasdef, cat_bool(false)}};
     st = u64map_put(&v->dropped_columns, cat_column_key(table, attnum), 0) ? cat_changed_relation(cx, v, table)
                                                                            : ctx_nomem(cx, sizeof(uint64_t));

@@ -111,6 +111,20 @@ Status catalog_renew_objects(Ctx *cx, CatView *v, Oid table)
     return storage_replace(cx, v, &now, &now.storage, was.valid_from, &now.shape);
 }
 
+static Status clear_atthasmissing(Ctx *cx, CatView *v, Oid table)
+{
+    const HeapValue key = cat_oid(table);
+    const CatSet cleared = {pg_attribute_atthasmissing, cat_bool(false)};
+    CatRowSet attributes;
+    TRY(cat_find(cx, v, pg_attribute_relid_attnum_index, &key, 1, &attributes));
+    for (uint32_t i = 0; i < attributes.n; i++) {
+        if (attributes.rows[i].values[pg_attribute_atthasmissing].u8 != 0) {
+            TRY(cat_set(cx, v, CAT_pg_attribute, &attributes.rows[i], &cleared, 1));
+        }
+    }
+    return ST_OK;
+}
+
 /* One layout, of the columns as they are now: nothing is filled in, and a dropped column takes a byte of NULL. */
 STATUS catalog_renew_storage(Ctx *cx, CatView *v, Oid oid)
 {
@@ -133,7 +147,7 @@ STATUS catalog_renew_storage(Ctx *cx, CatView *v, Oid oid)
     }
     st = shape.columns != NULL ? swap_table(cx, v, rel, &shape, true) : ctx_nomem(cx, rel->n_columns * sizeof(ShapeColumn));
     catalog_release(rel);
-    return st;
+    return st == ST_OK ? clear_atthasmissing(cx, v, oid) : st;
 }
 
 /* ---- indexes that are marked ---- */
