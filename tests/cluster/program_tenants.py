@@ -27,6 +27,7 @@ INSTALLING = {program.client: threading.Lock() for program in PROGRAMS}  # Progr
 
 class ProgramTenant(Tenant):
     """One user visits the program. The program connects through a load balancer, which takes any running member."""
+    entry_seconds, migration_seconds = 1.5, 180
 
     def __init__(self, soak, name, kind, installs, port):
         super().__init__(soak, name)

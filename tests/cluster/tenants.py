@@ -33,7 +33,6 @@ MIGRATION = """DROP SCHEMA migrated CASCADE; CREATE SCHEMA migrated;
 SUMS = """SELECT (SELECT sum(abalance) FROM pgbench_accounts), (SELECT sum(tbalance) FROM pgbench_tellers),
                  (SELECT sum(bbalance) FROM pgbench_branches), (SELECT coalesce(sum(delta), 0) FROM pgbench_history)"""
 EXCUSED = "08", "40", "57"  # the classes of SQLSTATE that crashes and cut links explain
-PAUSE_SECONDS, MIGRATION_SECONDS = 0.3, 60
 LATENESS_SECONDS = 1  # After a failover, commits can have timestamps up to half a second ahead.
 
 
@@ -62,6 +61,7 @@ def bounds(entries, moment):
 
 class Tenant:
     """It keeps the ledger. A subclass adds `_set_up`, `_run_application` and `_check_application`."""
+    entry_seconds, migration_seconds = 0.3, 60  # between two of them in the ledger
 
     def __init__(self, soak, name):
         self.soak, self.cluster, self.name = soak, soak.cluster, name
@@ -83,7 +83,7 @@ class Tenant:
             thread.join()
 
     def _commit(self, connection, n):
-        is_migration = random.random() < PAUSE_SECONDS / MIGRATION_SECONDS
+        is_migration = random.random() < self.entry_seconds / self.migration_seconds
         entry = self.entries[n] = Entry(time.time())
         try:
             connection.query((MIGRATION.format(n) if is_migration else "") +
@@ -95,11 +95,11 @@ class Tenant:
 
     def _keep_ledger(self):
         numbers = itertools.count()
-        while not self.ended.wait(PAUSE_SECONDS):
+        while not self.ended.wait(self.entry_seconds):
             node = random.choice(self.cluster.running())
             try:
                 with contextlib.closing(node.connect(database=self.name, timeout=30)) as connection:
-                    while not self.ended.wait(PAUSE_SECONDS):
+                    while not self.ended.wait(self.entry_seconds):
                         self._commit(connection, next(numbers))
             except PgError as error:
                 if not error.sqlstate.startswith(EXCUSED):
