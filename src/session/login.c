@@ -236,6 +236,8 @@ static Status enter_database(Session *s)
                                      : read_role_limit(s, &limits.of_role));
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
+    /* The login's own transaction is not shown, since nothing would clear its time before the first request. */
+    s->own->activity.xact_start_us = 0;
     const SessionOptions *o = &s->own->options;
     limits = o->carried.len == 0 ? limits : (SessionLimits){-1, -1}; /* it was admitted at its login */
     if (limits.of_role > 0 && !o->internal) {

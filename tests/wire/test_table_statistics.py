@@ -236,6 +236,13 @@ def sessions_are_timed_and_their_ends_counted():
     wait_for_value(lambda: figures("sessions_abandoned, sessions_killed, sessions_fatal"), (1, 1, 1))
 
 
+def a_new_session_is_in_no_transaction():
+    admin.query("create database fresh")
+    session = server.connect(database="fresh")
+    assert numbers("select count(*), count(xact_start) from pg_stat_activity where datname = 'fresh'") == (1, 0)
+    session.close()
+
+
 def move_rows(c, options=""):
     """Returns how many rows of the new table `moving` have changed their page, by their ctids."""
     def pages():
@@ -395,6 +402,7 @@ with Server(sys.argv[1], "--set", "autovacuum=off", "--set", "max_prepared_trans
         dead_rows_are_counted_until_they_are_purged,
         resets_are_for_administrators,
         sessions_are_timed_and_their_ends_counted,
+        a_new_session_is_in_no_transaction,
         updates_onto_another_page_are_counted,
         a_database_tells_of_its_login_triggers,
         routines_are_counted_as_track_functions_says,
