@@ -62,14 +62,19 @@ class Roundcube(Program):
         self.mail.shutdown()
         self.mail.server_close()
 
-    def act(self, user: User, task: str, action: str, **fields: object) -> None:
+    def act(self, user: User, task: str, action: str, **fields: object) -> str:
         answer = user.submit(f"/?_task={task}&_action={action}", 200, _token=user.token, **fields)
         if "session_error" in answer or '\\"error\\"' in answer:
             raise RuntimeError(answer)
+        return answer
 
     def add_contact(self, user: User) -> None:
-        self.act(user, "addressbook", "save", _source=0, _framed=1, _firstname=user.words(1), _surname=user.words(1),
-                 **{"_email[]": f"{user.random.getrandbits(40)}@mail.test", "_subtype_email[]": "home"})
+        """A failure has the status 200 too."""
+        page = self.act(user, "addressbook", "save", _source=0, _framed=1, _firstname=user.words(1),
+                        _surname=user.words(1),
+                        **{"_email[]": f"{user.random.getrandbits(40)}@mail.test", "_subtype_email[]": "home"})
+        if '"confirmation"' not in page:
+            raise RuntimeError("the contact was not saved")
 
     def fill(self, admin: User) -> None:
         self.log_in(admin)
