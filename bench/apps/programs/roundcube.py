@@ -73,7 +73,7 @@ class Roundcube(Program):
         page = self.act(user, "addressbook", "save", _source=0, _framed=1, _firstname=user.words(1),
                         _surname=user.words(1),
                         **{"_email[]": f"{user.random.getrandbits(40)}@mail.test", "_subtype_email[]": "home"})
-        if '"confirmation"' not in page:
+        if 'display_message("Successfully saved' not in page:
             raise RuntimeError("the contact was not saved")
 
     def fill(self, admin: User) -> None:
