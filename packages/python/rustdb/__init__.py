@@ -15,7 +15,7 @@ from .server import Database, Server, start
 from .values import (BINARY, DATETIME, NUMBER, ROWID, STRING, Binary, Date, DateFromTicks, Time, TimeFromTicks,
                      Timestamp, TimestampFromTicks)
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 apilevel = "2.0"
 threadsafety = 2  # Threads may share a connection, but not a cursor.
 paramstyle = "pyformat"
