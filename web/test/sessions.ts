@@ -1,6 +1,6 @@
 // The server session of each tab of the editor.
 import assert from 'node:assert/strict';
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { ident } from '../src/lib/sql';
 import { button, eventually, gridRow, newPage, ODD, OTHER_HOST, PORT, signIn, sql } from './browser';
 import { withSetting } from './settings';
@@ -127,11 +127,13 @@ test('a session ends with its idle limit, its database, its token and its window
   await goOn(page, /left the database postgres/);
   await runAll(page, 'begin; show idle_in_transaction_session_timeout');
   await eventually(() => gridRow(page, 1), ['10min']);
+  const logout = new Promise<Route>((resolve) => void page.route('**/logout?*', resolve));
   await button(page, 'Sign out').click();
   await button(page.locator('dialog'), 'Sign out').click();
   await eventually(sessions, []);
-  await signIn(page, 'sleeper', 'pw');
+  await signIn(page, 'sleeper', 'pw'); // The form is usable before a slow server has revoked the old token.
   await goOn(page, /signed out/);
+  await (await logout).continue();
 
   await run(page, 'select');
   await sql("select rustdb_revoke_token(id) from rustdb_tokens where role = 'sleeper'");

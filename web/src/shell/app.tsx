@@ -11,7 +11,7 @@ import { collectMetrics } from '../monitor/metrics';
 import { Button } from '../ui/controls';
 import { Icon, Logo } from '../ui/icon';
 import { Failure, Page } from '../ui/layout';
-import { Toast } from '../ui/toast';
+import { Toast, toastError } from '../ui/toast';
 import { PAGES } from './pages';
 import { Palette, Shortcuts } from './palette';
 import { href, navigate, route } from './router';
@@ -21,6 +21,9 @@ import { theme, toggleTheme } from './theme';
 const DATABASES = `
   select datname as name from pg_database
   where datallowconn and not datistemplate and has_database_privilege(oid, 'connect') order by 1`;
+
+/** It does not wait for the server's answer, or an open dialog would cover the form for signing in until then. */
+const leave = () => void signOut().catch(toastError);
 
 function DatabaseSwitcher({ current, names, onOpen }: { current: string; names: string[]; onOpen: () => void }) {
   const choose = (select: HTMLSelectElement) => {
@@ -118,7 +121,7 @@ function Shell({ user, database }: Login) {
             title={isDark ? 'Light theme' : 'Dark theme'}
             onClick={toggleTheme}
           />
-          <Button icon="leave" kind="quiet" title="Sign out" onClick={() => confirmEnd('Sign out', signOut)} />
+          <Button icon="leave" kind="quiet" title="Sign out" onClick={() => confirmEnd('Sign out', leave)} />
         </footer>
       </div>
       <main>
