@@ -18,7 +18,7 @@ from shards import Shards
 
 PROGRAM = os.path.abspath(sys.argv[1])
 MOVES = "SELECT count(*) FROM rustdb_cluster_jobs WHERE kind = 'move database'"
-WORK = "SELECT count(*) FROM generate_series(1, 200000)"
+WORK = "SELECT count(*) FROM generate_series(1, 2000000)"
 
 
 def connect(server, database="postgres", **more):
@@ -106,10 +106,11 @@ def work_counts_as_load_and_waiting_does_not():
         with connect(server, "d0") as pinned:
             pinned.query("CREATE TABLE kept (k int PRIMARY KEY) WITH (history = '1 day')")
         expect(admin, "SELECT stays_because FROM rustdb_databases WHERE name = 'd0'", "one of its tables has a history")
-        with repeating(server, {"d0": WORK, "d1": "SELECT pg_sleep(1)"}):
-            wait_until(lambda: load_of(admin, "d0") > 0.4, "the load")
-            assert load_of(admin, "d1") < 0.1
-        assert rebalance(admin) == 3
+        with repeating(server, {"d0": WORK}):  # Until the end, since a short burst would vanish in the average.
+            with repeating(server, {"d1": "SELECT pg_sleep(1)"}) as done:
+                wait_until(lambda: done["d1"] >= 2 and load_of(admin, "d0") > 0.2, "the load")
+                assert load_of(admin, "d1") < 0.05
+            assert rebalance(admin) == 3
         assert [name for name, group in groups_of(admin).items() if group == "1"] == ["d0"]
 
 
