@@ -90,7 +90,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--pg18", metavar="FOLDER", help="its installation; default BUILD/postgresql-18")
-    parser.add_argument("--scale", type=float, default=1, help="1 is about 200 MB of accounts and 400 MB of TPC-C")
+    parser.add_argument("--scale", type=float, default=1,
+                        help="1 is about 200 MB of accounts and 400 MB of TPC-C; other scales write no report")
     parser.add_argument("--seconds", type=int, default=40, help="of each workload that writes, on each system")
     parser.add_argument("--only", help="print the workloads whose names begin with this; write no report")
     options = parser.parse_args()
@@ -103,16 +104,15 @@ def parse_options() -> argparse.Namespace:
 
 
 def write_report(results: list[Result], options: argparse.Namespace, busy: float) -> None:
-    name = "PRODUCTION" if options.scale == 1 else f"PRODUCTION_{options.scale:g}"
-    plot(results, REPORTS / f"{name}.svg")
-    (REPORTS / f"{name}.md").write_text("\n".join([
+    plot(results, REPORTS / "PRODUCTION.svg")
+    (REPORTS / "PRODUCTION.md").write_text("\n".join([
         f"# Data beyond memory, on a slow disk (scale {options.scale:g})", "",
         f"Written by `make bench-production` on {time.strftime('%F')}. {CLIENTS} clients use a disk that takes "
         f"{READ_US / 1000:g} ms for a read and {SYNC_US / 1000:g} ms for a sync.",
         f"Workloads that write ran for {options.seconds} s. Other processes took {100 * busy:.0f} % of the machine.",
         "See [the method](../../docs/internals/BENCHMARK_METHODS.md#a-slow-disk)."
         + (BUSY_WARNING if busy > BUSY_SHARE else ""), "",
-        tables(results), "## Over time", "", f"![Both systems over time]({name}.svg)", ""]), encoding="utf-8")
+        tables(results), "## Over time", "", "![Both systems over time](PRODUCTION.svg)", ""]), encoding="utf-8")
 
 
 def main() -> None:
@@ -123,7 +123,7 @@ def main() -> None:
         if works := [work for work in data.works if work.name.startswith(options.only or "")]:
             results += measure(data, works, options)
             print(*map(speed_row, results[-len(works):]), sep="\n", flush=True)
-    if options.only is None:
+    if options.only is None and options.scale == 1:
         others = max(0.0, seconds_of_others() - others)
         write_report(results, options, others / (time.monotonic() - begin) / (os.cpu_count() or 1))
     else:
