@@ -97,7 +97,7 @@ def it_runs_with_glibc_2_34():
     work = new_folder()
     old = shutil.copytree(FOLDER, work / "old")
     private, program = old / "lib/rustdb", old / "bin/rustdb"
-    for name in "libc.so.6", "libm.so.6", "libresolv.so.2":
+    for name in "libc.so.6", "libdl.so.2", "libm.so.6", "libresolv.so.2":
         (private / name).symlink_to(loader.with_name(name))
     # jemalloc cannot be loaded late, and the program has it.
     binaries = [path for path in (old / "lib").rglob("*.so*")
