@@ -196,6 +196,9 @@ static Status load_batch(Ctx *cx, CatView *v, FeedReader *r, uint32_t number, bo
     if (row.found) {
         r->in = input_of(cat_get_str(&row.values[rdb_event_data])); /* longer than an inline string */
         const char *head = take_exactly(&r->in, BATCH_HEAD_BYTES).p;
+        if (r->in.failed) {
+            return feed_damaged(cx, "a batch");
+        }
         r->commit.role = load_u32(head + BATCH_ROLE);
         r->lsn.v = load_u64(head + BATCH_LSN);
         r->batch_flags = (uint8_t)head[BATCH_FLAGS];
