@@ -211,6 +211,7 @@ Status unpack_open(Ctx *cx, Vfs *directory, Unpacker **out_unpacker)
         close_plain(&p->head);
         return st;
     }
+    ASSERT(p->memory != NULL);
     for (; p->n_idle < PIECES; p->n_idle++) {
         p->writes[p->n_idle].buf = p->memory + (size_t)p->n_idle * PIECE_BYTES;
         p->idle[p->n_idle] = &p->writes[p->n_idle];

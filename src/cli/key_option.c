@@ -14,6 +14,7 @@
 
 const char *key_file_setting(const char *option, char buffer[PATH_MAX])
 {
+    ASSERT(buffer != NULL);
     if (option == NULL || option[0] == '/' || getcwd(buffer, PATH_MAX) == NULL) {
         return option;
     }

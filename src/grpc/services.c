@@ -42,6 +42,7 @@ static void close_services(void *state)
     States *states = state;
     for (size_t i = N_SERVICES; i-- > 0;) {
         if (states->of[i] != NULL) {
+            ASSERT(GRPC_SERVICES[i]->shared != NULL);
             GRPC_SERVICES[i]->shared->close(states->of[i]);
         }
     }

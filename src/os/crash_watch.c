@@ -128,7 +128,9 @@ static bool append(const CrashWatch *w, Event event, int64_t time_us, Background
         return false;
     }
     const bool is_written = write(fd, line, (size_t)len) == len && fdatasync(fd) == 0;
+    const int error = is_written ? 0 : errno;
     (void)close(fd);
+    errno = error;
     return is_written;
 }
 
@@ -159,6 +161,7 @@ static bool load_locked(CrashWatch *w)
     if (file == NULL) {
         return true;
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): the file is short, and is read once. */
     while (has_memory && fgets(line, sizeof line, file) != NULL) {
         BackgroundKey key;
         int64_t time_us = 0;

@@ -28,8 +28,9 @@ static int kept_folder = -1; /* set before other threads start */
 
 static bool own_folder(char out_folder[PATH_MAX])
 {
-    char *slash = realpath(own_file(), out_folder) != NULL ? strrchr(out_folder, '/') : NULL;
-    if (slash == NULL && errno == EACCES && kept_folder >= 0) {
+    const bool is_resolved = realpath(own_file(), out_folder) != NULL;
+    char *slash = is_resolved ? strrchr(out_folder, '/') : NULL;
+    if (!is_resolved && errno == EACCES && kept_folder >= 0) {
         return snprintf(out_folder, PATH_MAX, "/proc/self/fd/%d", kept_folder) > 0;
     }
     if (slash == NULL && readlink(own_file(), memset(out_folder, 0, PATH_MAX), PATH_MAX - 1) > 0) {

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/minmax.h"
 
 enum { PATH_BYTES = 64, TEXT_BYTES = 1024, NEW_PIDS_MAX = 500, TCP_STATE_ESTABLISHED = 1 };
@@ -117,9 +118,10 @@ static bool has_socket(uint32_t pid, uint64_t inode)
     if (descriptors == NULL) {
         return false;
     }
+    const int folder = dirfd(descriptors);
+    ASSERT(folder >= 0);
     for (const struct dirent *e; !found && (e = readdir(descriptors)) != NULL;) {
-        found = readlinkat(dirfd(descriptors), e->d_name, link, sizeof link) == len &&
-                memcmp(link, wanted, (size_t)len) == 0;
+        found = readlinkat(folder, e->d_name, link, sizeof link) == len && memcmp(link, wanted, (size_t)len) == 0;
     }
     closedir(descriptors);
     return found;
@@ -130,6 +132,7 @@ uint32_t os_socket_process(uint64_t inode, bool (*is_wanted)(const char *name))
     DIR *processes = opendir("/proc");
     OsProcess p;
     for (uint32_t pid; (pid = next_pid(processes)) != 0;) {
+        ASSERT(processes != NULL);
         if (os_process_read(pid, &p) && is_wanted(p.name) && has_socket(pid, inode)) {
             closedir(processes);
             return pid;

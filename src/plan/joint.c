@@ -190,6 +190,7 @@ static Match match(const Planner *p, const CatJointStatistics *s, const Terms *t
         const Term *t = &terms->v[i];
         for (unsigned c = 0; c < s->of.n_columns && t->scan == scan && !joint_has(covered, t->number); c++) {
             if (is_term_of(p, t, &s->of, c) && (usable == NULL || usable(t))) {
+                ASSERT(t->number < JOINT_TERMS_MAX);
                 m.columns |= 1U << c;
                 m.of_column[c] |= UINT64_C(1) << t->number;
                 m.all |= m.of_column[c];

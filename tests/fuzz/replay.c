@@ -30,11 +30,16 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         (void)fprintf(stderr, "Running: %s\n", argv[i]);
         FILE *file = fopen(argv[i], "rb");
-        if (file == NULL || !replay(file)) {
+        const bool is_replayed = file != NULL && replay(file);
+        if (!is_replayed) {
             perror(argv[i]);
+        }
+        if (file != NULL) {
+            (void)fclose(file);
+        }
+        if (!is_replayed) {
             return EXIT_FAILURE;
         }
-        (void)fclose(file);
     }
     return EXIT_SUCCESS;
 }

@@ -139,6 +139,7 @@ static inline uint8_t *tuple_add(TupleWriter *w, unsigned column, unsigned tag, 
     if (w->len > w->room) {
         return NULL;
     }
+    ASSERT(w->bytes != NULL);
     uint8_t *at = w->bytes + start;
     for (; gap > TUPLE_GAP_MAX; gap -= TUPLE_GAP_MAX + 1) {
         *at++ = TUPLE_GAP_MAX << TUPLE_TAG_BITS | HEAP_TAG_NULL;

@@ -192,6 +192,7 @@ Status bind_source(Binder *b, Scope *s, const Expr *call, const AstList *definit
     }
     *out = (Rows){0};
     TRY(new_rows(b, s, LOGICAL_SOURCE, &source->table->columns, out));
+    ASSERT(out->root != NULL);
     out->root->u.source = source;
     return !is_definition && declared.n > 0 ? project_declared(b, s, &declared, out) : ST_OK;
 }

@@ -59,6 +59,7 @@ static Status consider(Migration *m, const char *program, long *io_version)
     char line[128] = "";
     Child child = {0};
     TRY(start_child(m, sql_format(&m->arena, "exec %s --version 2>/dev/null", word), &child));
+    ASSERT(child.stream != NULL);
     const char *number = fgets(line, sizeof line, child.stream) != NULL ? strstr(line, ") ") : NULL;
     const long version = child_end(&child) == 0 && number != NULL ? strtol(number + 1, NULL, 10) : 0;
     if (version > *io_version) {
@@ -76,9 +77,9 @@ static Status find_pg_dump(Migration *m)
     long version = 0;
     TRY(consider(m, m->given->pg_dump != NULL ? m->given->pg_dump : "pg_dump", &version));
     while (path != NULL && *path != '\0' && version < needed) {
-        const size_t n = strcspn(path, ":");
-        TRY(consider(m, arena_printf(&m->arena, "%.*s/pg_dump", (int)n, path), &version));
-        path += n + (path[n] == ':');
+        const char *end = strchrnul(path, ':');
+        TRY(consider(m, arena_printf(&m->arena, "%.*s/pg_dump", (int)(end - path), path), &version));
+        path = *end == ':' ? end + 1 : end;
     }
     if (version >= needed) {
         return ST_OK;

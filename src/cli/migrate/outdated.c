@@ -16,7 +16,7 @@ static bool is_of_outdated_table_privileges(Migration *m, const Sides *s, const 
 {
     const char *column = text_begins(e->object, "ACL ") ? strstr(e->object, ": COLUMN ") : NULL;
     const char *name = column != NULL ? column + strlen(": COLUMN ") : "", *dot = strrchr(name, '.');
-    if (dot == NULL || is_receivers_own(m, s, e)) {
+    if (column == NULL || dot == NULL || is_receivers_own(m, s, e)) {
         return false;
     }
     const Entry table = {.object = arena_printf(&m->arena, "%.*s: TABLE %.*s", (int)(column - e->object), e->object,

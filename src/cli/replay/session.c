@@ -164,6 +164,7 @@ static void note_if_slowest(Replay *r, ReplaySession *s, const int64_t us[SIDES]
 static void count_times(Replay *r, ReplaySession *s)
 {
     int64_t us[SIDES] = {0};
+    ASSERT(r->end_side <= SIDES);
     for (unsigned side = r->first_side; side < r->end_side; side++) {
         const ReplayExchange *x = &s->sides[side];
         ReplayServer *server = &r->servers[side];

@@ -29,6 +29,7 @@ static Status find_column(Session *s, const TriggerCall *t, const CatColumn **ou
 /* The column may have any type whose text is the OID. *out_object is -1 for NULL, and where there is no row. */
 static Status object_in(Session *s, const CatColumn *c, const ExprParam *row, int64_t *out_object)
 {
+    ASSERT(c != NULL);
     *out_object = -1;
     if (row == NULL || row[c->attnum - 1].is_null) {
         return ST_OK;

@@ -22,7 +22,7 @@ static Status first_link(Ctx *cx, Link **out_link)
 static Status connection_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
     (void)values;
-    Link *link;
+    Link *link = NULL;
     TRY(first_link(fx->cx, &link));
     for (; link != NULL; link = link->next) {
         const StrView name = strview_make(link->server_name, (uint32_t)strlen(link->server_name));
@@ -68,7 +68,7 @@ static Status add_checked_row(FnCtx *fx, SrfState *state, Link *link, bool check
 
 static Status checked_connection_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    Link *link;
+    Link *link = NULL;
     TRY(first_link(fx->cx, &link));
     for (; link != NULL; link = link->next) {
         if (link->remote != NULL) {
@@ -81,7 +81,7 @@ static Status checked_connection_rows(FnCtx *fx, SrfState *state, const void *co
 /* `server` 0 means all. The result says whether a connection was closed. */
 static Status disconnect_from(SysRow *r, Oid server)
 {
-    Link *link;
+    Link *link = NULL;
     TRY(first_link(r->cx, &link));
     for (r->value.b = false; link != NULL; link = link->next) {
         if (link->remote == NULL || (server != 0 && link->server != server)) {

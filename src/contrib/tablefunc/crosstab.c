@@ -130,12 +130,17 @@ static Status put(Pivot *p, uint32_t column, Str value)
     return text_keep(p->s, &p->texts, &p->row[column]);
 }
 
+static bool are_distinct(Str a, Str b)
+{
+    return a.p == NULL || b.p == NULL ? a.p != b.p : !str_eq(a, b);
+}
+
 /* The last two values are the category and the value. Those before them are taken from the first row of a group. */
 static Status take_source(void *arg, const Str *values, uint32_t n)
 {
     Pivot *p = arg;
     const uint32_t n_leading = n - 2;
-    if (!p->has_row || (p->row[0].p == NULL) != (values[0].p == NULL) || !str_eq(p->row[0], values[0])) {
+    if (!p->has_row || are_distinct(p->row[0], values[0])) {
         TRY(end_row(p));
         for (p->n_filled = 0; p->n_filled < n_leading; p->n_filled++) {
             TRY(put(p, p->n_filled, values[p->n_filled]));

@@ -198,6 +198,7 @@ static bool is_kept(const Analysis *a, uint32_t row)
 /* Leaves in a->pairs the groups whose size the sample tells with a standard error of a fifth at most, the largest first. */
 static Status choose_common(Analysis *a, uint32_t target, uint32_t *out_n)
 {
+    ASSERT(a->n_columns > 0 && a->n_columns <= JOINT_COLUMNS_MAX);
     const Groups *g = &a->levels[a->n_columns - 1];
     const double n = a->rows, all = fmax(a->samples[0]->table_rows, n);
     const double least = all > n ? n * (all - n) / (all - n + 0.04 * n * (all - 1)) : 0;

@@ -145,7 +145,7 @@ static Status store_modes_and_names(Ddl *d, const AstList *params, RoutineNew *i
     for (uint32_t i = 0; i < n; i++) {
         const AstFunctionParameter *p = parameter_at(params, i);
         modes[i] = mode_of(p);
-        names[i] = strview_make(p->name.p != NULL ? p->name.p : "", (uint32_t)p->name.len);
+        names[i] = p->name.p != NULL ? strview_make(p->name.p, (uint32_t)p->name.len) : strview_make("", 0);
         has_modes |= modes[i] != 'i';
         has_names |= p->name.p != NULL;
     }

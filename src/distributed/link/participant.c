@@ -286,6 +286,7 @@ static Status serve_steps(Participant *p, WireReader *r, bool in_request)
         const bool is_known = step < STEP_KINDS && STEPS[step].serve != NULL && (step > STEP_REQUEST) == in_request &&
                               !(p->is_nested && STEPS[step].is_never_nested);
         TRY(wire_check(&p->session->cx, r, is_known && (!STEPS[step].needs_transaction || participant_is_joined(p))));
+        ASSERT(is_known);
         TRY(STEPS[step].serve(p, r));
     }
     return ST_OK;

@@ -47,7 +47,7 @@ static Status push_values(Direct *d, bool *out_is_pushed)
     }
     TRY(foreign_translate_all(d->p, d->scan, (LogicalExprs){m->values.exprs, m->values.n}, false, &values));
     *out_is_pushed = values.v != NULL;
-    for (uint32_t i = 0; i < values.n; i++) {
+    for (uint32_t i = 0; *out_is_pushed && i < values.n; i++) {
         set[i] = (LogicalModifyColumn){.attribute = scanned_attribute(d, m->set[i].attribute), .value = values.v[i]};
     }
     q->set = set;

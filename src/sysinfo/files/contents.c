@@ -29,7 +29,8 @@ static Status name_file(SysRow *r, Str given, FilePart *io_part)
 {
     io_part->shown = arena_strndup(r->cx->arena, given.p, given.len);
     if (io_part->shown == NULL) {
-        return ctx_nomem(r->cx, given.len);
+        (void)ctx_nomem(r->cx, given.len);
+        return ST_OUT_OF_MEMORY;
     }
     TRY(catalog_may_call_restricted(r->cx, r->view, r->fx->call->fn, r->session->role, 0));
     return sys_permitted_path(r, given, &io_part->path);

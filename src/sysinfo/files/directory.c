@@ -139,6 +139,7 @@ static bool goes_up(const char *path)
 
 static bool is_within(const char *path, const char *directory)
 {
+    ASSERT(path != NULL && directory != NULL);
     const size_t len = strlen(directory);
     return strncmp(path, directory, len) == 0 && (path[len] == '/' || path[len] == '\0') && !goes_up(path + len);
 }

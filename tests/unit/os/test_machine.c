@@ -28,9 +28,8 @@ static void put(const char *root, const char *name, const char *text)
         *slash = '/';
     }
     FILE *f = fopen(path, "we");
-    assert_non_null(f);
-    assert_true(fputs(text, f) >= 0);
-    assert_int_equal(fclose(f), 0);
+    assert_true(f != NULL && fputs(text, f) >= 0);
+    assert_true(f != NULL && fclose(f) == 0);
 }
 
 static int setup(void **state)
