@@ -10,7 +10,7 @@ import itertools
 import sys
 
 import tap
-from answers import expect, fails, one, rows, wait_for_session, wait_until
+from answers import cells, expect, fails, one, rows, wait_for_session, wait_until
 from logins import Server
 
 NUMBERS = itertools.count()
@@ -292,6 +292,27 @@ def a_row_is_changed_once_and_in_its_own_table():
     expect(c, "select * from t order by 1", "1|a+", "2|b")
 
 
+def a_foreign_partition_keeps_the_ctids_of_its_server():
+    c = tables()
+    c.query("""create table p (id int, s text) partition by range (id);
+               create table low partition of p for values from (0) to (10);
+               alter table p attach partition f for values from (10) to (20);
+               insert into p (id) values (1), (2), (11), (12);
+               create table saved as select id, ctid as at from p""")
+    for number, table, ctid in cells(c, "select id, tableoid, ctid from p"):
+        for given in f"'{ctid}'", f"'{ctid}'::text::tid":
+            row = f"tableoid = {table} and ctid = {given}"
+            expect(c, f"select id from p where {row}", number)
+            expect(c, f"update p set s = 'x' where {row} returning id", number)
+    expect(c, "select id from p where ctid = '(0,1)' order by id", "1", "11")
+    expect(c, "select id from p where ctid = any ('{\"(0,2)\"}') order by id", "2", "12")
+    expect(c, "select id from p where ctid > (select at from saved where id = 1)", "2")
+    expect(c, "select id from p where (select at from saved where id = 2) > ctid order by id", "1", "11", "12")
+    fails(c, "delete from p where ctid = '(0,1)'", "0A000", "several partitions")
+    fails(c, "select p.id from p join saved on p.ctid = saved.at where saved.id = 11", "0A000", "several partitions")
+    expect(c, "delete from p where ctid = '(0,1)' and id = 11 returning id", "11")
+
+
 def partitions_may_be_foreign():
     c = tables()
     c.query("""create table p (s text, id int) partition by range (id);
@@ -440,6 +461,7 @@ if __name__ == "__main__":
                 a_value_that_does_not_fit_names_its_column, long_rows_wait_in_a_file, cursors_share_a_connection,
                 analyze_takes_a_sample, inserts_go_in_batches, the_server_decides_what_is_stored, triggers_see_the_rows,
                 a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
+                a_foreign_partition_keeps_the_ctids_of_its_server,
                 a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes,

@@ -22,6 +22,7 @@ typedef struct Converter {
     CtidOrigin origin;
     CtidConversion how;
     const OperRow *order;
+    int bound;                   /* of `order`, as for ctid_order */
     _Atomic uint32_t last_table; /* Rows come table by table, so a search for a page's table begins here. */
 } Converter;
 
@@ -77,7 +78,7 @@ Status ctid_refuse_mixed(Ctx *cx)
 static Status convert_one(FnCtx *fx, const Converter *c, uint64_t *io_ctid)
 {
     const uint64_t given = ctid_complete_marks(*io_ctid);
-    uint32_t n_found = 0;
+    uint32_t n_found = c->origin.has_foreign_table; /* Any ctid may name a row of a foreign table. */
     if (c->how != CTID_CHECK && !c->origin.is_remote) {
         *io_ctid = given;
     }
@@ -216,7 +217,11 @@ static Status k_order(FnCtx *fx, const Vector *const *args, const uint16_t *sel,
         if (x != 0 && !has_form(y, ctid_is_marked(x))) {
             fx->error_row = row;
             TRY(c->origin.is_remote ? ctid_refuse_mixed(fx->cx) : ST_OK);
-            convert_own(c, has_form(x, c->origin.is_marked) ? &x : &y);
+            const int own = has_form(x, c->origin.is_marked) ? 0 : 1;
+            /* If only the bound has the statement's form, the row is a foreign table's, and has no other ctid. */
+            if (!c->origin.has_foreign_table || own != c->bound) {
+                convert_own(c, own == 0 ? &x : &y);
+            }
         }
         ((uint8_t *)out->data)[row] = x == y ? wants_equal : (x < y) == wants_less;
     }
@@ -269,10 +274,11 @@ Status ctid_convert(const ExprBuilder *b, const CtidOrigin *origin, CtidConversi
     return make_call(b, &(Converter){.origin = *origin, .how = how}, io, 1, io);
 }
 
-Status ctid_order(const ExprBuilder *b, const CtidOrigin *origin, const Expr **io)
+Status ctid_order(const ExprBuilder *b, const CtidOrigin *origin, int bound, const Expr **io)
 {
     ASSERT((*io)->kind == EXPR_CALL && (origin->is_marked || origin->is_remote || origin->n_tables <= 1));
-    return make_call(b, &(Converter){.origin = *origin, .order = oper_by_oid((*io)->u.call->oper)}, (*io)->args, 2, io);
+    const Converter like = {.origin = *origin, .order = oper_by_oid((*io)->u.call->oper), .bound = bound};
+    return make_call(b, &like, (*io)->args, 2, io);
 }
 
 Status ctid_order_as_written(const ExprBuilder *b, const Expr *e, const Expr **out)

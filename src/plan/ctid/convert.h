@@ -11,6 +11,7 @@
 typedef struct CtidOrigin {
     const CatRelation **tables; /* those that store rows */
     uint32_t n_tables;
+    bool has_foreign_table; /* its ctids stay as its server gives them, whatever `is_marked` says */
     bool is_marked;
     bool may_repeat; /* a plain ctid may stand for a row of each table */
     bool is_remote;  /* nothing is converted for them: some come from other groups, whose pages are not known here */
@@ -34,8 +35,9 @@ bool ctid_const_fits(const CtidOrigin *origin, const Expr *e);
 STATUS ctid_convert(const ExprBuilder *b, const CtidOrigin *origin, CtidConversion how, const Expr **io);
 /*
  * Replaces *io, a call of <, <=, >= or > on a row's ctid and a bound, by a call that accepts a bound of either form.
- * The two forms sort differently, so that call converts the row's ctid to the form of the bound.
+ * The two forms sort differently, so that call converts the row's ctid to the form of the bound. `bound` is the number
+ * of that operand, or -1 if either may be the bound.
  */
-STATUS ctid_order(const ExprBuilder *b, const CtidOrigin *origin, const Expr **io);
+STATUS ctid_order(const ExprBuilder *b, const CtidOrigin *origin, int bound, const Expr **io);
 
 #endif

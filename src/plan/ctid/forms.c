@@ -5,6 +5,7 @@
  * returned. If it is compared, the copy is made again, and each other tid is checked for its form as it enters.
  */
 #include "bind/range/hierarchy.h"
+#include "catalog/objects/foreign.h"
 #include "plan/ctid/convert.h"
 #include "plan/shard/cutter.h"
 #include "base/guard.h"
@@ -99,6 +100,7 @@ static void add_table(CtidOrigin *o, const CatRelation *rel)
     if (is_member(rel) && rel->table != NULL && rel->partitioning == NULL) {
         o->tables[o->n_tables++] = rel;
     }
+    o->has_foreign_table |= is_member(rel) && cat_is_foreign(rel);
 }
 
 static Status new_origin(Forms *f, const CatRelation *rel, const Hierarchy *h, bool names_table, ColumnId column)
@@ -112,7 +114,7 @@ static Status new_origin(Forms *f, const CatRelation *rel, const Hierarchy *h, b
         add_table(o, h != NULL ? h->members[i].rel : rel);
     }
     o->is_marked = f->all.is_marked;
-    o->may_repeat = o->n_tables > 1 && (names_table || !f->statement->changes);
+    o->may_repeat = o->n_tables + o->has_foreign_table > 1 && (names_table || !f->statement->changes);
     f->origins[column] = o;
     return ST_OK;
 }
@@ -338,7 +340,7 @@ static Status rewrite_operator(Forms *f, const OperRow *op, const Expr **io)
     const CtidOrigin *o = own_origin_of(f, args[1 - foreign]);
     if (e->kind == EXPR_CALL && !is_equality(op)) {
         return has_foreign || (o == NULL && (f->all.is_marked || f->all.is_remote))
-                   ? ctid_order(b, o != NULL ? o : &f->all, io)
+                   ? ctid_order(b, o != NULL ? o : &f->all, has_foreign ? (int)foreign : -1, io)
                    : ST_OK;
     }
     /* A join has to remain an equality. */
