@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/guard.h"
+#include "base/host_poll.h"
 #include "os/thread.h"
 #include "types/extensions/postgis/library/library_int.h"
 
@@ -27,9 +28,23 @@ Status geos_number(Ctx *cx, const char *what, double *io)
     return ST_OK;
 }
 
+/* No other statement waits for the hold of geos_run, so it need not keep the host's code from running. */
+static void poll_host(GeosMeter *meter)
+{
+    Geos *g = (Geos *)meter;
+    host_poll.crew_holds++;
+    g->stopped = ctx_interrupted(g->r->cx);
+    host_poll.crew_holds--;
+}
+
 static Status charge_and_poll(Geos *g)
 {
     GeosMeter *m = &g->meter;
+    const Ctx *cx = g->r->cx;
+    if (cx->intr != NULL && (atomic_load(cx->intr) & INTR_HOST_POLL) != 0 && host_poll.call != NULL) {
+        g->plugin->geos_suspend(poll_host);
+        TRY(g->stopped);
+    }
     if (m->used_bytes > m->allowed_bytes) {
         const size_t more = (size_t)(m->used_bytes - m->allowed_bytes) + BUDGET_SMALL_BYTES / 2;
         if (!budget_charge(g->r->cx->budget, more)) {

@@ -14,7 +14,7 @@
 
 #include "types/extensions/postgis/library/geos_wrappers.h"
 
-enum { SPATIAL_ABI_VERSION = 2, SPATIAL_MESSAGE_BYTES = 256 };
+enum { SPATIAL_ABI_VERSION = 3, SPATIAL_MESSAGE_BYTES = 256 };
 
 /* The lists name the functions GEOSname_r that the engine calls. They catch all exceptions. */
 /* clang-format off */
@@ -106,6 +106,11 @@ typedef struct SpatialPlugin {
      * that GEOS has allocated since then and still has, unless the caller `keeps_objects` of GEOS.
      */
     void (*geos_leave)(bool keeps_objects);
+    /*
+     * For `must_stop`: makes a call during which the thread has no meter, so that the call may use GEOS itself. It is
+     * left out while GEOS initializes a static variable, for which that use could wait.
+     */
+    void (*geos_suspend)(void (*call)(GeosMeter *meter));
 #define MEMBER(name) __typeof__(GEOS##name##_r) *name; /* NOLINT(bugprone-macro-parentheses) */
     SPATIAL_GEOS_ACCESSORS(MEMBER)
     SPATIAL_GEOS_FUNCTIONS(MEMBER)

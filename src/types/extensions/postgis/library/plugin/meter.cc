@@ -20,6 +20,7 @@
 #include <cstring>
 #include <mutex>
 #include <new>
+#include <utility>
 
 #include "types/extensions/postgis/library/plugin/blocks.hh"
 #include "types/extensions/postgis/library/plugin/plugin.hh"
@@ -272,6 +273,21 @@ void meter::leave(bool keeps_objects)
             [](const Blocks::Entry &e) { e.is_array ? deallocate<true>(e.block) : deallocate<false>(e.block); });
     }
     run.blocks.clear();
+}
+
+void meter::suspend(void (*call)(GeosMeter *meter))
+{
+    Run &run = current_run();
+    if (run.statics_in_progress > 0) {
+        return;
+    }
+    const Run suspended = std::exchange(run, {});
+    call(suspended.meter);
+    if (run.context != nullptr) {
+        GEOS_finish_r(run.context);
+    }
+    run.blocks.release();
+    run = suspended;
 }
 
 GeosMeter *meter::of_thread()

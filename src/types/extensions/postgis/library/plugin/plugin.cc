@@ -29,6 +29,7 @@ static SpatialPlugin make_table() noexcept
     table.proj_data_bytes = &transformations::data_bytes;
     table.geos_enter = meter::enter;
     table.geos_leave = meter::leave;
+    table.geos_suspend = meter::suspend;
 #define MEMBER(name) table.name = GEOS##name##_r;
     SPATIAL_GEOS_ACCESSORS(MEMBER)
 #undef MEMBER

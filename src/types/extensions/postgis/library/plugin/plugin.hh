@@ -17,6 +17,9 @@ GEOSContextHandle_t enter(GeosMeter *meter);
 /* Removes the calling thread's meter, and frees the blocks that GEOS has lost. See SpatialPlugin.geos_leave. */
 void leave(bool keeps_objects);
 
+/* Makes a call without the calling thread's meter, context and blocks. See SpatialPlugin.geos_suspend. */
+void suspend(void (*call)(GeosMeter *meter));
+
 /* Returns the calling thread's meter, or NULL. */
 GeosMeter *of_thread();
 } // namespace meter
