@@ -5,6 +5,7 @@ pgwire_sources = files(
   'login.c',
   'move.c',
   'order.c',
+  'pause.c',
   'pgwire_frame.c',
   'pgwire_message.c',
   'pgwire_read.c',

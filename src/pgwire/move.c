@@ -329,6 +329,8 @@ static void end_as_terminated(Connection *c)
 bool move_reserve_database(Connection *c)
 {
     const DatabaseAccess access = session_reserve_database(pg(c)->session);
+    pg(c)->is_paused = access == DATABASE_IS_HELD && !c->terminated;
+    pg(c)->has_paused_request &= pg(c)->is_paused;
     if (UNLIKELY(access == DATABASE_IS_HELD) && c->terminated) {
         end_as_terminated(c);
     } else if (UNLIKELY(access == DATABASE_IS_HELD)) {

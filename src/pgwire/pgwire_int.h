@@ -63,6 +63,10 @@ typedef struct PgState {
     int64_t next_look_us;    /* for a better server */
     uint64_t received_bytes; /* of the client's, in all */
 
+    /* For pause.c. */
+    bool is_paused;          /* a move held the database at the last attempt to reserve it */
+    bool has_paused_request; /* and the first pending request has been waiting since an earlier look */
+
     /* For dismiss.c. */
     bool outlasts_drain; /* the login has asked for the route `leader` by name */
     LastAnswer last_answer;
@@ -113,6 +117,17 @@ Str login_database_of(Str state);
 void login_free(Connection *c);
 /* Unregisters the session's pid and releases its max_connections slot, if it has them. */
 void session_counted_out(Connection *c);
+
+/* ---- pause.c ---- */
+
+/* Makes cancel requests count from now on if a request is pending. The session is paused. The connection may end. */
+void pause_note_request(Connection *c);
+/* Returns whether a cancel request has come for the paused request. */
+bool pause_is_cancelled(const Connection *c);
+/* Returns whether that request has been read whole, and the client has sent nothing behind it. */
+bool pause_may_fail_request(const Connection *c);
+/* Takes the first message of that request, and answers it with 57014. */
+void pause_fail_request(Connection *c);
 
 /* ---- relay.c ---- */
 
@@ -192,6 +207,8 @@ void dismiss_update_traits(Connection *c);
 
 /* Decodes and handles one message, which `order` must allow. */
 void query_message(Connection *c, const WireFrame *frame);
+/* Answers a message of this type with the error, in place of handling it. */
+void query_refuse(Connection *c, uint8_t type, const Error *err);
 /* Runs the pending statements until they are done, COPY FROM needs data, or the output is full. Returns false only in
  * the last case. */
 bool query_advance(Connection *c);

@@ -351,6 +351,32 @@ static bool is_dismissed(Connection *c)
            dismiss_if_due(c, &(IdleClient){wire_pending(&pg(c)->in), pg(c)->received_bytes, pg(c)->last_answer});
 }
 
+/* While a move holds the database it reads the next request, so that a cancel request can find it. */
+static bool reserve_database(Connection *c)
+{
+    if (LIKELY(move_reserve_database(c))) {
+        return true;
+    }
+    if (pg(c)->is_paused && wire_pending_bytes(&pg(c)->in) == 0) {
+        (void)read_more(c);
+    }
+    if (pg(c)->is_paused && pg(c)->session != NULL) {
+        pause_note_request(c);
+    }
+    return false;
+}
+
+/* The rest of the request may have come meanwhile, and only a read shows that the socket is empty. */
+static void cancel_paused_request(Connection *c)
+{
+    if (wire_pending_bytes(&pg(c)->in) < WIRE_BASE_BYTES) {
+        (void)read_more(c);
+    }
+    if (is_idle(c) && pause_may_fail_request(c)) {
+        pause_fail_request(c);
+    }
+}
+
 /* May the next message be taken? */
 static bool cluster_lets_on(Connection *c)
 {
@@ -365,7 +391,7 @@ static bool cluster_lets_on(Connection *c)
         return false;
     }
     /* A follower knows only after the fence whether the database has left. */
-    return !is_between_transactions || move_reserve_database(c);
+    return !is_between_transactions || reserve_database(c);
 }
 
 /* A server that stops lets the client of another node finish its transaction, and then move. */
@@ -449,10 +475,11 @@ static bool send_notifications(Connection *c)
 static void watch_idle(Connection *c, uint32_t bits)
 {
     bool traffic = (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) != 0 && !pg(c)->only_notified;
-    if (c->deadline == DEADLINE_IDLE && !traffic && is_idle(c)) {
+    const bool awaits_request = is_idle(c) && !pg(c)->has_paused_request;
+    if (c->deadline == DEADLINE_IDLE && !traffic && awaits_request) {
         return;
     }
-    int64_t patience = is_idle(c) ? session_idle_timeout_us(pg(c)->session) : 0;
+    int64_t patience = awaits_request ? session_idle_timeout_us(pg(c)->session) : 0;
     if (patience > 0) {
         connection_set_deadline(c, DEADLINE_IDLE, patience);
     } else if (c->deadline == DEADLINE_IDLE) {
@@ -530,6 +557,9 @@ static Turn take_turn(Connection *c, uint32_t bits)
     }
     if (UNLIKELY(c->fence.state == FENCE_ASKED) && c->fence.guards_output && c->fd >= 0) {
         connection_flush(c, true);
+    }
+    if (UNLIKELY(pg(c)->has_paused_request) && is_idle(c) && pause_is_cancelled(c)) {
+        cancel_paused_request(c);
     }
     if ((bits & SIGNAL_INTERRUPT) != 0 && pg(c)->session != NULL) {
         query_interrupted(c);

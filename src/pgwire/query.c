@@ -624,6 +624,20 @@ static void handle(Connection *c, const WireMsg *m)
     }
 }
 
+void query_refuse(Connection *c, uint8_t type, const Error *err)
+{
+    fail_session(c, err);
+    if (pg(c)->copy != COPY_NONE) {
+        fail_work(c);
+    } else if (type == WIRE_QUERY || type == WIRE_FUNCTION_CALL) {
+        fail_query(c);
+    } else if (type == WIRE_SYNC) {
+        sync(c);
+    } else {
+        send_error(c);
+    }
+}
+
 void query_message(Connection *c, const WireFrame *frame)
 {
     Error *err = &c->scratch->err;
@@ -637,16 +651,7 @@ void query_message(Connection *c, const WireFrame *frame)
     } else if (pg(c)->work == WORK_REPLICATION) {
         connection_end(c, err);
     } else {
-        fail_session(c, err);
-        if (pg(c)->copy != COPY_NONE) {
-            fail_work(c);
-        } else if (frame->type == WIRE_QUERY || frame->type == WIRE_FUNCTION_CALL) {
-            fail_query(c);
-        } else if (frame->type == WIRE_SYNC) {
-            sync(c);
-        } else {
-            send_error(c);
-        }
+        query_refuse(c, frame->type, err);
     }
     if (UNLIKELY(converter != NULL)) {
         arena_reset(&c->scratch->arena);

@@ -19,7 +19,8 @@ import threading
 
 import tap
 from answers import expect, fails, one, rows, wait_until
-from database_moves import SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, job_of, move, order, stopping_at
+from database_moves import (CAUGHT_UP, SCHEMA, STAGES, SWITCHING, Writer, await_job, await_stage, job_of, move, order,
+                            stopping_at)
 from pgwire import PgError
 from placement import spread_cluster
 
@@ -145,6 +146,71 @@ def a_paused_session_can_be_terminated():
             await_stage(admin, SWITCHING)
             expect(admin, f"select pg_terminate_backend({pid}, 60000)", "t")
         await_job(admin, job)
+
+
+def cancel_until_answered(c):
+    """A cancel request that overtakes its statement is forgotten, so it is repeated."""
+    def is_answered():
+        c.cancel()
+        return select.select([c.sock], [], [], 0.05)[0]
+    wait_until(is_answered, "the answer to a cancelled request")
+
+
+def message(kind, body=b""):
+    return kind + (len(body) + 4).to_bytes(4) + body
+
+
+def a_paused_request_can_be_cancelled():
+    """It runs before any node is killed: the later handover of a lead moves sessions, which then ignore a cancel."""
+    insert = b"insert into keyed values (1, 1)\0"
+    extended = message(b"P", b"\0" + insert + bytes(2)) + message(b"B", bytes(8)) + message(b"E", bytes(5))
+    create("impatient", 2)
+    with contextlib.ExitStack() as stack:
+        admin, pipelining, waiting = (stack.enter_context(session(d)) for d in ("postgres", "impatient", "impatient"))
+        clients = [stack.enter_context(session("impatient", node)) for node in cluster.running()]
+        with stopping_at(admin, SWITCHING):
+            job = order(admin, "impatient", 3)
+            await_stage(admin, SWITCHING)
+            pipelining.sock.sendall(message(b"Q", b"begin\0") + message(b"Q", insert))
+            waiting.cancel()
+            waiting.send_query("select 1")
+            for c in clients:
+                for start, rest in ((b"", message(b"Q", insert)), (extended, message(b"S"))):
+                    c.sock.sendall(start)
+                    c.cancel()  # It finds no whole request, and makes the rest arrive later.
+                    c.sock.sendall(rest)
+                    cancel_until_answered(c)
+                    assert sqlstate_of_answer(c) == "57014"
+            pipelining.cancel()
+        await_job(admin, job)
+        assert [sqlstate_of_answer(c) for c in (waiting, pipelining, pipelining)] == [None] * 3
+        pipelining.query("rollback")
+        for c in clients:
+            expect(c, "select count(*) from keyed", "0")
+
+
+def sqlstate_of_answer(c):
+    try:
+        c.read_results()
+    except PgError as error:
+        return error.sqlstate
+    return None
+
+
+def a_session_with_a_paused_request_is_not_idle():
+    create("awake", 2)
+    with session() as admin, session("awake") as waiting, session("awake") as idle:
+        with stopping_at(admin, SWITCHING):
+            with stopping_at(admin, CAUGHT_UP):
+                job = order(admin, "awake", 3)
+                await_stage(admin, CAUGHT_UP)
+                waiting.query("set idle_session_timeout = '4s'")
+                idle.query("set idle_session_timeout = '5s'")
+            await_stage(admin, SWITCHING)
+            waiting.send_query("reset idle_session_timeout")
+            wait_until(lambda: select.select([idle.sock], [], [], 0)[0], "the end of the idle session")
+        await_job(admin, job)
+        assert sqlstate_of_answer(waiting) is None
 
 
 def a_follower_that_misses_the_switch_ends_its_readers():
@@ -312,13 +378,14 @@ CASES = [no_transaction_fails_under_load, a_long_reader_on_a_follower_delays_the
          no_reader_on_a_follower_fails, a_block_without_a_transaction_keeps_its_database,
          a_move_is_ordered_from_the_database_itself]
 if HAS_PLANTS:
-    CASES += [a_paused_session_can_be_terminated, the_source_serves_no_old_row_once_the_target_has_committed,
+    CASES += [a_paused_session_can_be_terminated, a_paused_request_can_be_cancelled,
+              the_source_serves_no_old_row_once_the_target_has_committed,
               the_source_fails_over_while_its_part_is_prepared]
 if IS_LONG:
     CASES += [scheduled_jobs_and_projections_go_on, a_follower_that_misses_the_switch_ends_its_readers,
               the_pause_under_pgbench]
 if IS_LONG and HAS_PLANTS:
-    CASES.append(moves_outlast_the_death_of_each_party)
+    CASES = [a_session_with_a_paused_request_is_not_idle, *CASES, moves_outlast_the_death_of_each_party]
 with tempfile.TemporaryDirectory() as FAULTS:
     os.environ |= {"RDB_PLANT": "move_stages", "RDB_COMMIT_FAULTS": FAULTS}
     with spread_cluster(PROGRAM, "--set", "cluster_election_timeout=2s") as cluster:
