@@ -133,7 +133,7 @@ static RegexProperties find_disagreement(CollatorCasing casing, uint32_t c)
     RegexProperties found = has_regular_case(&flags, c) ? 0 : REGEX_CASE;
     for (SpencerClass kind = SPENCER_DIGIT; kind <= SPENCER_SPACE; kind++) {
         if (regex_is_in_class(&flags, kind, c) != ((category & categories_of(&flags, kind)) != 0)) {
-            found |= 1 << kind;
+            found |= (RegexProperties)(1U << kind);
         }
     }
     if ((category & (U_GC_MN_MASK | U_GC_PC_MASK)) != 0) { /* \w has these since PCRE2 10.43, and lacks them before. */

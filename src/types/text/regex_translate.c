@@ -291,7 +291,7 @@ static void back_reference(Translator *t)
 static void note_class(Translator *t, SpencerClass kind)
 {
     if (t->flags->casing != CASING_ASCII) {
-        t->result->used |= 1 << kind;
+        t->result->used |= (RegexProperties)(1U << kind);
     }
 }
 
