@@ -180,7 +180,8 @@ Status slice_end(ExprState *s, const uint16_t *sel, uint32_t n, Status st, bool 
 {
     ExprSlices *x = s->slices;
     x->may_abandon = x->uses_saved = false;
-    *out_is_abandoned = x->is_abandoned && (st == ST_OUT_OF_MEMORY || st == ST_OK);
+    /* A function that was refused memory may have blamed its input. If the input is at fault, its row fails again. */
+    *out_is_abandoned = x->is_abandoned && (st == ST_OUT_OF_MEMORY || st == ST_OK || expr_is_row_error(st));
     if (*out_is_abandoned) {
         return abandon(s, sel, n);
     }

@@ -29,6 +29,9 @@ SETUP = """
     create table sample (a int primary key, b text); create sequence a;
     insert into sample select g, repeat('b', 20 + g) from generate_series(1, 9) g; analyze sample"""
 CALLS_PER_FUNCTION = 14
+CALLS_IN_SLICES = 3
+# They leave a slice 256 bytes to 16 kB, so that different allocations of a call are the first to be refused.
+SLICE_DIVISORS = (16384, 2048, 512, 256)
 LONG_TIMEOUT_MS = 100
 EXTREMES_TIMEOUT_MS = 15000
 CANCELED = "57014"
@@ -327,6 +330,34 @@ class Sweep:
                     self.client.run(f"select count(x) from (select {f.name}({', '.join(values)}) as x limit 20) s")
         while self.client.run("reset statement_timeout") is None and self.client.sqlstate == CANCELED:
             pass  # the reset itself runs under the timeout
+
+    def compare_slices(self, expression, values):
+        """The answer must not depend on where a slice runs out of memory and is abandoned (src/expr/slices.h)."""
+        row, names = ", ".join(values), ", ".join(f"c{i}" for i in range(len(values)))
+        # A projection would evaluate a failed row again, and so hide a wrong error. An aggregate does not.
+        query = f"select array_agg(({expression})::text) from (values ({row}), ({row}), ({row})) v({names})"
+        expected = self.client.run(query)
+        if expected is None:
+            return
+        for divisor in SLICE_DIVISORS:
+            answer = self.client.run(f"set local debug_threshold_divisor = {divisor}; {query}")
+            sqlstate = self.client.sqlstate
+            # Some answers, such as the time, differ from one statement to the next.
+            if answer != expected and sqlstate != CANCELED and self.client.run(query) == expected:
+                self.client.finds[f"{sqlstate or 'another answer'} in small slices"].append(f"{query} -- {divisor}")
+
+    def part_slices(self):
+        for t in self.usable:
+            for _ in range(CALLS_IN_SLICES):
+                self.compare_slices(f"c0::{t.name}", [f"{quoted(self.text(t))}::text"])
+        for name, arguments in self.catalog("""
+                select format('%s.%I', pronamespace::regnamespace, proname), proargtypes from pg_proc
+                where prokind = 'f' and provolatile <> 'v' and pronargs > 0 and not proretset order by oid"""):
+            signatures = self.signatures([int(oid) for oid in arguments.split()], CALLS_IN_SLICES)
+            for types in self.random.choices(signatures, k=CALLS_IN_SLICES):
+                if self.chosen():
+                    columns = ", ".join(f"c{i}" for i in range(len(types)))
+                    self.compare_slices(f"{name}({columns})", [self.value(t) for t in types])
 
     def part_relations(self):
         relations = self.catalog("select oid::regclass from pg_class where relkind in ('r', 'v') order by oid")

@@ -136,6 +136,13 @@ def an_error_waits_for_its_row():
     fails(c, query, "22012")
 
 
+def a_full_slice_is_no_invalid_input():
+    c.query("begin; set local debug_threshold_divisor = 2000")
+    expect(c, "select count(day::date) from (values ('2024-01-01'), ('2024-01-02')) v (day)", "2")
+    fails(c, "select count(day::date) from (values ('2024-01-01'), ('no day')) v (day)", "22007")
+    c.query("rollback")
+
+
 def a_restart_forgets_the_rest_of_a_slice():
     expect(c, """select (select split_part(v, 'x', 1) from (select made(id * g, size) v from t offset 0) s
                          where v not like '1x%' limit 1) from generate_series(1, 4) g""", "2", "2", "3", "4")
@@ -168,4 +175,4 @@ with server.Server(sys.argv[1], "--set", "memory_limit=64MB", "--set", "synchron
             very_long_rows_are_spilled_one_at_a_time, a_collected_value_is_converted_below_the_join,
             a_document_under_a_limit_is_computed_once, an_error_waits_for_its_row,
             a_restart_forgets_the_rest_of_a_slice, a_running_list_is_returned_in_slices,
-            a_joined_value_is_not_copied_for_each_row)
+            a_joined_value_is_not_copied_for_each_row, a_full_slice_is_no_invalid_input)

@@ -196,7 +196,7 @@ static size_t sign_field(const char *p, const char *end, FieldKind *out, size_t 
 static bool add_field(Arena *arena, Field *out, FieldKind kind, const char *s, size_t len, size_t skip_blanks)
 {
     char *copy = arena_alloc(arena, len + 1);
-    if (copy == NULL || len > WORK_BYTES) {
+    if (copy == NULL) {
         return false;
     }
     size_t n = 0;
@@ -239,8 +239,11 @@ int datetime_cut(Arena *arena, Str text, Field fields[FIELDS_MAX])
         } else {
             return 0;
         }
-        if (len == 0 || count == FIELDS_MAX || !add_field(arena, &fields[count++], kind, s, len, blanks)) {
+        if (len == 0 || len > WORK_BYTES || count == FIELDS_MAX) {
             return 0;
+        }
+        if (!add_field(arena, &fields[count++], kind, s, len, blanks)) {
+            return -1;
         }
         s += len;
     }

@@ -50,7 +50,7 @@ static inline bool is_letter(char c)
 
 /*
  * Cuts by looks alone: digits with a date's or a time's separators, words, a sign followed by digits. The number of fields, whose
- * texts are on the arena; 0: no date or time.
+ * texts are on the arena; 0: no date or time; -1: out of memory.
  */
 int datetime_cut(Arena *arena, Str text, Field fields[FIELDS_MAX]);
 /* What a field's text means; W_NONE: no word that is known. */

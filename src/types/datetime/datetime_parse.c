@@ -629,6 +629,9 @@ Status datetime_parse(FnCtx *fx, Str text, const char *type, bool time_only, DtP
     memset(out, 0, offsetof(DtParsed, room));
     out->kind = DT_VALUE;
     p.nfields = datetime_cut(fx->arena, text, p.fields);
+    if (p.nfields < 0) {
+        return ctx_nomem(fx->cx, text.len);
+    }
     Dt dt = p.nfields > 0 ? decode(&p, time_only) : DT_BAD;
     int len = (int)text.len;
     Status st;
