@@ -225,7 +225,8 @@ projections: all deps-test ## PROJECTION_QUERIES (1000) random queries as projec
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb
 
-oracle: deps-test deps-oracle ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
+oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15 with PostGIS: it must agree with every answer
+	@tools/install-deps.sh postgis
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'
 	tools/oracle.sh tests/isolation/run.py postgres
 

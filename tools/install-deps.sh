@@ -8,6 +8,7 @@
 #   tools/install-deps.sh cross    and what building and running that archive for arm64 needs
 #   tools/install-deps.sh test     and what the tests and development targets need
 #   tools/install-deps.sh oracle   and the PostgreSQL server that the long tests compare with, which only Debian 12 has
+#   tools/install-deps.sh postgis  and PostGIS for that server, which `make oracle` needs
 #   tools/install-deps.sh docs     what the site of the manual needs
 #   tools/install-deps.sh distros  what `make distros` needs
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
@@ -101,6 +102,7 @@ cross) wanted="$build_packages $dist_packages gcc-aarch64-linux-gnu g++-aarch64-
     g++-16-aarch64-linux-gnu|clang-22 qemu-user" ;;
 test) wanted="$build_packages $deb_packages $dist_packages $test_packages" ;;
 oracle) wanted="$build_packages $oracle_packages" ;;
+postgis) wanted="$build_packages $oracle_packages postgresql-15-postgis-3|" ;;
 docs) wanted=mkdocs ;;
 distros) wanted='debootstrap git' ;;
 bench) wanted="$build_packages $test_packages $oracle_packages $console_packages nghttp2-client python3-matplotlib sysbench
@@ -112,7 +114,7 @@ operators) wanted="$build_packages $oracle_packages pgbadger pg-activity check-p
     libtext-csv-xs-perl libjson-xs-perl python3-psycopg python3-psycopg2" ;;
 bench-apps) wanted="$build_packages $console_packages $measured_program_packages" ;;
 *)
-    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | docs | distros | bench | applications | spatial | operators | bench-apps]" >&2
+    echo "usage: $0 [console | plugin | deb | dist | cross | test | oracle | postgis | docs | distros | bench | applications | spatial | operators | bench-apps]" >&2
     exit 2
     ;;
 esac
