@@ -336,7 +336,7 @@ class Sweep:
         row, names = ", ".join(values), ", ".join(f"c{i}" for i in range(len(values)))
         # A projection would evaluate a failed row again, and so hide a wrong error. An aggregate does not.
         query = f"select array_agg(({expression})::text) from (values ({row}), ({row}), ({row})) v({names})"
-        expected = self.client.run(query)
+        expected = self.client.run(query) if self.chosen() else None
         if expected is None:
             return
         for divisor in SLICE_DIVISORS:
@@ -355,9 +355,8 @@ class Sweep:
                 where prokind = 'f' and provolatile <> 'v' and pronargs > 0 and not proretset order by oid"""):
             signatures = self.signatures([int(oid) for oid in arguments.split()], CALLS_IN_SLICES)
             for types in self.random.choices(signatures, k=CALLS_IN_SLICES):
-                if self.chosen():
-                    columns = ", ".join(f"c{i}" for i in range(len(types)))
-                    self.compare_slices(f"{name}({columns})", [self.value(t) for t in types])
+                columns = ", ".join(f"c{i}" for i in range(len(types)))
+                self.compare_slices(f"{name}({columns})", [self.value(t) for t in types])
 
     def part_relations(self):
         relations = self.catalog("select oid::regclass from pg_class where relkind in ('r', 'v') order by oid")
