@@ -98,13 +98,19 @@ static bool has_group(const GroupNumbers *further, GroupId group)
     return false;
 }
 
+Status require_group(Ctx *cx, const GroupNumbers *further, GroupId group)
+{
+    if (group != GROUP_HOME && !has_group(further, group)) {
+        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "the backup has no group %" PRIu32, group);
+    }
+    return ST_OK;
+}
+
 Status manifest_keep_group(Ctx *cx, Manifest *manifest, const GroupNumbers *further, GroupId group)
 {
     char prefix[sizeof BACKUP_GROUPS_FOLDER "/4294967295/"] = BACKUP_GROUPS_FOLDER "/";
     size_t n_kept = 0;
-    if (group != GROUP_HOME && !has_group(further, group)) {
-        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "the backup has no group %" PRIu32, group);
-    }
+    TRY(require_group(cx, further, group));
     if (group != GROUP_HOME) {
         (void)snprintf(prefix, sizeof prefix, BACKUP_GROUPS_FOLDER "/%" PRIu32 "/", group);
     }

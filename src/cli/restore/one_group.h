@@ -29,6 +29,8 @@ STATUS restore_moment_apply(Ctx *cx, const RestoreMoment *moment, const BackupLa
 /* Tells the operator how to go on with the other members. */
 void restore_moment_print(const RestoreMoment *moment, const GroupList *further);
 
+/* Fails with 22023 unless the group is home or one of the backup's further groups. */
+STATUS require_group(Ctx *cx, const GroupNumbers *further, GroupId group);
 /* Leaves only the files of one group in the manifest. Fails if the backup has no such group. */
 STATUS manifest_keep_group(Ctx *cx, Manifest *manifest, const GroupNumbers *further, GroupId group);
 /* Fails with 0A000 if one of the groups in `members` is not in the backup. */

@@ -215,6 +215,7 @@ static Status find_groups(Ctx *cx, Job *job)
 {
     TRY(backup_list_groups(cx, job->backup, &job->further));
     if (job->only > GROUP_HOME) {
+        TRY(require_group(cx, &job->further, job->only));
         return restore_moment_apply(cx, &job->moment, &job->label, &job->restore);
     }
     return job->further.n > 0 ? restore_choose_moment(cx, job->backup, &job->label, &job->further, &job->restore)
