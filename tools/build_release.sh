@@ -54,7 +54,7 @@ provide_sources() {
 
     # gcc searches a folder of LIBRARY_PATH before the system's only if it is called lib.
     systems_own python3 "$root/tools/sources.py" snowball "$source/snowball"
-    systems_own meson setup -Doptimization=2 "$source/snowball/lib" "$root/subprojects/snowball"
+    "$(systems_own command -v meson)" setup -Doptimization=2 "$source/snowball/lib" "$root/subprojects/snowball"
     ninja -j"$jobs" -C "$source/snowball/lib"
     export LIBRARY_PATH="$source/snowball/lib${LIBRARY_PATH:+:$LIBRARY_PATH}"
     export C_INCLUDE_PATH="$source/snowball/include${C_INCLUDE_PATH:+:$C_INCLUDE_PATH}"
