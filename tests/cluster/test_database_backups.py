@@ -78,6 +78,10 @@ def burn_up_to(xid, database):
     sql(f"DO $$ BEGIN WHILE txid_current() < {xid} - 1 LOOP COMMIT; END LOOP; END $$", database)
 
 
+def highest_xid():
+    return max(int(sql("SELECT txid_current()", name)[0][0]) for name in DATABASES)
+
+
 def expect_restore(state, backup, *words):
     with restored(PROGRAM, backup, *words) as copy:
         assert not copy.path("groups").exists()
@@ -136,7 +140,7 @@ def a_transaction_is_found_after_a_move():
 
 
 def a_transaction_of_another_database_in_the_group_is_not_taken():
-    highest = max(int(sql("SELECT txid_current()", name)[0][0]) for name in DATABASES)
+    highest = highest_xid()
     move("mail", 2)
     burn_up_to(highest + 500, "mail")  # No other group has the numbers that follow.
     state, _ = write_everywhere()
@@ -201,6 +205,7 @@ def a_backup_within_the_change_of_owner_has_the_database_once():
 
 def each_group_is_restored_on_a_node_of_its_own():
     sql("CREATE TABLE kept (n int) WITH (history = '1 day'); INSERT INTO kept VALUES (1)", "mail")
+    burn_up_to(highest_xid() + 100, "mail")  # A number that the database had in its earlier group would be ambiguous.
     state, _ = write_everywhere()
     (xid,), = sql("DELETE FROM notes WHERE id = 70 RETURNING txid_current()", "mail")
     source = "restore", "--backup", FIRST, *archived()
