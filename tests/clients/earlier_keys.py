@@ -127,13 +127,18 @@ def a_partition_key_prunes_only_if_its_rows_are_in_place():
         finds(f"SELECT count(*) FROM misplaced WHERE {UNIT} = 'mg'", "2", "misplaced_m", True, database)
 
 
-def only_new_databases_sort_as_glibc():
+def only_databases_of_a_later_level_sort_as_glibc():
     administer("ALTER DATABASE shop REFRESH COLLATION VERSION")
+    administer("CREATE DATABASE early")
+    administer("ALTER SYSTEM SET compatibility_level = '0.5'")
+    server.stop()
+    server.start()
     administer("CREATE DATABASE fresh")
     server.stop()
     server.start()
-    for database, wanted in ("fresh", "f f"), ("postgres", "t t"), ("shop", "t t"), ("copy", "t t"):
-        expect(ORDERS, wanted, database)
+    expect(ORDERS, "f f", "fresh")
+    for database in "early", "postgres", "shop", "copy":
+        expect(ORDERS, "t t", database)
     for column in "name", "other":
         expect(f"SELECT name FROM town WHERE {column} >= 'La Paz' ORDER BY {column}", "La Paz Lagos", "copy")
 
@@ -157,5 +162,5 @@ with Server(OLD, "--set", "max_prepared_transactions=2", locale="en_US.UTF-8") a
     server.start()
     tap.run(only_indexes_that_may_differ_are_rebuilt, an_incremental_view_is_computed_again,
             an_index_of_a_prepared_transaction_waits_for_the_next_start, an_index_with_new_duplicates_works_as_before,
-            a_partition_key_prunes_only_if_its_rows_are_in_place, only_new_databases_sort_as_glibc,
+            a_partition_key_prunes_only_if_its_rows_are_in_place, only_databases_of_a_later_level_sort_as_glibc,
             the_directory_is_sound)
