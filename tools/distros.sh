@@ -3,7 +3,8 @@
 #   tools/distros.sh DIR ARCHIVE [SUITE...]     bookworm, trixie and forky unless they are named
 # In each root it runs ARCHIVE, of `make dist`, with no package added; then `make run`, as root and as a plain user, and
 # `make test`. The roots are made anew in DIR, and stay there. Each has processes and mounts of its own.
-# MIRROR is Debian's mirror (the one that apt uses), PORT the servers' port (7200), and JOBS bounds the parallel work.
+# MIRROR is Debian's mirror (the one that apt uses), SECURITY_MIRROR that of its security updates (MIRROR-security),
+# PORT the servers' port (7200), and JOBS bounds the parallel work.
 set -eu
 if [ $# -lt 2 ] || [ "$(id -u)" != 0 ]; then
     echo "usage, as root: $0 DIR ARCHIVE [SUITE...]" >&2
@@ -17,6 +18,7 @@ shift 2
 [ $# -gt 0 ] || set -- bookworm trixie forky
 # shellcheck disable=SC2016 # the field is apt's
 mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 'Identifier: Packages' | head -n 1)}
+security_mirror=${SECURITY_MIRROR:-${mirror%/}-security}
 port=${PORT:-7200}
 
 # inside COMMAND...: runs it in $root. Whatever it has started or mounted ends with it.
@@ -44,6 +46,8 @@ for suite in "$@"; do
     rm -rf --one-file-system "$root"
     # All suites share the script of sid, and debootstrap does not know those that are much newer than itself.
     unshare --mount debootstrap --variant=minbase --include=make "$suite" "$root" "$mirror" sid >"$root.log"
+    # Debian's installer and images add this source, and debootstrap does not. Debian 12 has clang 22 only there.
+    echo "deb $security_mirror $suite-security main" >>"$root/etc/apt/sources.list"
     # The root treats the age of the mirror's lists as this machine's apt does: the mirror may be a snapshot.
     apt-config dump Acquire::Check-Valid-Until >"$root/etc/apt/apt.conf.d/50host"
     printf '127.0.0.1 localhost %s\n::1 localhost\n' "$(uname -n)" >"$root/etc/hosts"

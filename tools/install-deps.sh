@@ -228,6 +228,17 @@ choose() {
     fi
 }
 
+# Ends the script if a compiler is missing that apt does not offer.
+require_offered_compiler() {
+    case " $missing " in
+    *' g++-16 '*) ! listed g++-16 "$offered" || return 0 ;;
+    *) return 0 ;;
+    esac
+    echo "RustDB needs GCC 16 or clang 22, and apt offers neither g++-16 nor clang-22." >&2
+    echo "Debian 12 has clang-22 in bookworm-security. Add that source if it is absent, and run apt-get update." >&2
+    exit 1
+}
+
 # shellcheck disable=SC2016 # the fields are dpkg's
 installed=$(echo "$wanted" | tr '|' ' ' | xargs dpkg-query -W -f='${db:Status-Status} ${Package}\n' 2>/dev/null |
     sed -n 's/^installed //p')
@@ -247,6 +258,7 @@ choose
 if [ "$(id -u)" -ne 0 ]; then
     [ -z "$upgrade" ] || echo "The tests expect PostgreSQL $oracle_version_min. Upgrade with: sudo apt-get install$upgrade" >&2
     [ -n "$missing" ] || exit 0
+    case $family in ' debian '*) require_offered_compiler ;; esac
     echo "Missing packages:$missing" >&2
     echo "Install them with: sudo apt-get install --no-install-recommends$missing" >&2
     case $family in
@@ -274,6 +286,7 @@ patient_apt_get() {
 [ -n "$missing$upgrade" ] || [ -z "$(apt-get indextargets 'Identifier: Packages')" ] || exit 0
 patient_apt_get update
 choose
+require_offered_compiler
 missing=$missing$upgrade
 [ -n "$missing" ] || exit 0
 
@@ -299,8 +312,9 @@ fi
 
 echo "Installing packages:$missing"
 export DEBIAN_FRONTEND=noninteractive
+# Without Pattern-Only, apt would take a name that it does not know for a regular expression, and install what matches.
 # shellcheck disable=SC2086
-patient_apt_get install -y --no-install-recommends $missing
+patient_apt_get install -y --no-install-recommends -o APT::Cmd::Pattern-Only=true $missing
 
 # Nor are they to start with the next boot.
 for package in $missing; do

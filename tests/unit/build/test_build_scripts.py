@@ -74,6 +74,21 @@ def apt_waits_for_a_lock_but_not_for_other_errors():
         assert run("rm tried-*; " + command, 1, ERROR="No mirror").endswith("E: No mirror of update\n")
 
 
+def a_compiler_that_apt_lacks_is_named():
+    with tree() as (top, run):
+        (top / "os").write_text("ID=debian")
+        for program, text in ("cc", "echo 12"), ("apt-get", 'echo "ran $*"'):
+            (top / "bin" / program).write_text(f"#!/bin/sh\n{text}\n")
+            (top / "bin" / program).chmod(0o755)
+        run("sed -i s,/usr/sbin/policy-rc.d,policy,\\;s,/etc/postgresql-common,etc, tools/install-deps.sh")
+        command = "ABSENT='g++-16 clang-22' NEW=1 tools/install-deps.sh"
+        for user in "0", "1000":
+            said = run(command, 1, USER_ID=user, OFFERED="clang-16")
+            assert "bookworm-security" in said and "install" not in said, said
+        for offered in "g++-16", "clang-22":
+            assert f"Pattern-Only=true {offered}\n" in run(command, USER_ID="0", OFFERED=offered)
+
+
 def an_old_oracle_is_noticed():
     if not shutil.which("dpkg"):
         raise tap.Skip("dpkg compares the versions")
@@ -116,5 +131,6 @@ def the_plugin_follows_its_target_and_pins():
         assert "built arm64 cross" in run(build, GOARCH="arm64", PLUGIN_CC="cross")
 
 
-tap.run(apt_chooses_the_names, apt_waits_for_a_lock_but_not_for_other_errors, an_old_oracle_is_noticed,
-        dnf_installs_or_is_named, a_release_is_built_once, the_plugin_follows_its_target_and_pins)
+tap.run(apt_chooses_the_names, apt_waits_for_a_lock_but_not_for_other_errors, a_compiler_that_apt_lacks_is_named,
+        an_old_oracle_is_noticed, dnf_installs_or_is_named, a_release_is_built_once,
+        the_plugin_follows_its_target_and_pins)
