@@ -294,6 +294,9 @@ static Status ask_if_subplan_is_false(ExprState *s, const Expr *e, const uint16_
     if (e->nargs == 0 || s->env->subplan_is_false == NULL) {
         return ST_OK;
     }
+    if (s->slices != NULL && s->slices->may_abandon && s->slices->is_abandoned) {
+        return ctx_nomem(s->cx, s->slices->bytes_max); /* The subquery runs once, and must not see the refusal. */
+    }
     const uint64_t n_effects = expr_count_effects(s->cx);
     const Status st = s->env->subplan_is_false(s->env->subplan_arg, e->u.number, out_is_false);
     if (st != ST_OK) {

@@ -79,7 +79,7 @@ static void read_numeric(const rdb_stmt *t, const ValueType *type, const void *p
             ? num_from_view(&cx, &scratch, p, &n)
             : num_from_i128(&cx, &scratch, type->phys == P_I64 ? *(const int64_t *)p : load_i128(p), type->scale, &n);
     if (st == ST_OK && out_real != NULL) {
-        *out_real = IN_C_LOCALE(num_to_f64(&cx, &scratch, &n));
+        *out_real = IN_C_LOCALE(num_to_f64(&n));
     } else if (st == ST_OK && num_trunc(&cx, &scratch, &n, 0, &whole) == ST_OK && !num_to_i64(&whole, out_integer)) {
         *out_integer = whole.kind == NUM_NAN ? 0 : num_sign(&whole) < 0 ? INT64_MIN : INT64_MAX;
     }

@@ -558,7 +558,7 @@ double cost_join_equality(const Planner *p, const Expr *left, double left_rows, 
 
 /* ---- < and > ---- */
 
-bool facts_as_number(const Planner *p, const ValueType *t, const void *v, double *out)
+bool facts_as_number(const ValueType *t, const void *v, double *out)
 {
     Num n;
     uint32_t scratch[64];
@@ -574,7 +574,7 @@ bool facts_as_number(const Planner *p, const ValueType *t, const void *v, double
         return false;
     }
     num_peek(v, &n, scratch, ARRAY_LEN(scratch));
-    *out = num_to_f64(p->cx, p->b.arena, &n);
+    *out = num_to_f64(&n);
     return true;
 }
 
@@ -642,11 +642,11 @@ static bool texts_as_numbers(const ValueType *t, const void *const values[3], do
 }
 
 /* Where v lies between two bounds of a histogram, 0 .. 1. */
-static double between(const Planner *p, const ValueType *t, const void *low, const void *high, const void *v)
+static double between(const ValueType *t, const void *low, const void *high, const void *v)
 {
     const void *const all[] = {low, high, v};
     double x[3];
-    bool known = facts_as_number(p, t, low, &x[0]) && facts_as_number(p, t, high, &x[1]) && facts_as_number(p, t, v, &x[2]);
+    bool known = facts_as_number(t, low, &x[0]) && facts_as_number(t, high, &x[1]) && facts_as_number(t, v, &x[2]);
     if (!known && !texts_as_numbers(t, all, x)) {
         return 0.5;
     }
@@ -655,7 +655,7 @@ static double between(const Planner *p, const ValueType *t, const void *low, con
 }
 
 /* Of the values in the histogram those less than k, or, `equal`, not greater. */
-static double histogram_below(const Planner *p, const Facts *f, const Known *k, bool equal)
+static double histogram_below(const Facts *f, const Known *k, bool equal)
 {
     const uint32_t n = f->histogram.n;
     uint32_t low = 0;
@@ -676,7 +676,7 @@ static double histogram_below(const Planner *p, const Facts *f, const Known *k, 
     if (low > 0 && low < n) {
         array_element(&f->histogram, low - 1, bounds[0]);
         array_element(&f->histogram, low, bounds[1]);
-        double part = between(p, &k->type, bounds[0], bounds[1], k->value);
+        double part = between(&k->type, bounds[0], bounds[1], k->value);
         below = (low - 1 + part) / (n - 1);
         below += low == 1 ? one * (1 - part) : 0; /* the least value itself */
         below -= equal ? 0 : one;
@@ -697,7 +697,7 @@ static double beyond_value(const Planner *p, const Facts *f, const Expr *column,
         int c = compare(&f->common, i, &k);
         sum += (greater ? c > 0 : c < 0) || (c == 0 && equal) ? facts_common_fraction(f, i) : 0;
     }
-    double part = f->histogram.n < 2 ? 0.5 : histogram_below(p, f, &k, greater != equal);
+    double part = f->histogram.n < 2 ? 0.5 : histogram_below(f, &k, greater != equal);
     return facts_fraction(sum + facts_fraction(1 - f->nulls - all_common(f)) *
                                     (greater && f->histogram.n >= 2 ? 1 - part : part));
 }
@@ -743,7 +743,7 @@ double facts_overlap(const Planner *p, const Expr *key, const Expr *other)
     for (uint32_t i = 0; i < used.common.n; i++) {
         widen_range(&used.common, i, false, ends);
     }
-    return facts_fraction(histogram_below(p, &keys, &ends[1], true) - histogram_below(p, &keys, &ends[0], false));
+    return facts_fraction(histogram_below(&keys, &ends[1], true) - histogram_below(&keys, &ends[0], false));
 }
 
 /* ---- LIKE ---- */
@@ -786,12 +786,12 @@ static double prefix_fraction(const Planner *p, const Facts *f, Str prefix)
     k = (Known){.type = value_type_of(f->histogram.elem)};
     v = strview_make(prefix.p, (uint32_t)prefix.len);
     memcpy(k.value, &v, sizeof v);
-    double low = histogram_below(p, f, &k, false);
+    double low = histogram_below(f, &k, false);
     next[prefix.len - 1]++;
     v = strview_make(next, (uint32_t)prefix.len);
     memcpy(k.value, &v, sizeof v);
     double others = f->distinct - f->common.n;
-    return fmax(histogram_below(p, f, &k, false) - low, others > 1 ? 1 / others : 0);
+    return fmax(histogram_below(f, &k, false) - low, others > 1 ? 1 / others : 0);
 }
 
 double facts_similarity(const Planner *p, const Facts *f, Str pattern)

@@ -52,7 +52,7 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern); /* LIKE 
 double facts_overlap(const Planner *p, const Expr *key, const Expr *other);
 
 /* Converts a number or a time to a double, in its own unit. Returns false for a type of which only the order counts. */
-bool facts_as_number(const Planner *p, const ValueType *t, const void *v, double *out);
+bool facts_as_number(const ValueType *t, const void *v, double *out);
 
 /* Clears passes[i] where values[i], of the bound's column, fails the bound; false: that cannot be told. Not for a prefix. */
 bool facts_filter(const Planner *p, const ExprBound *bound, const ArrayView *values, bool *passes);

@@ -143,6 +143,16 @@ def a_full_slice_is_no_invalid_input():
     c.query("rollback")
 
 
+def a_subquery_does_not_see_a_full_slice():
+    c.query("""begin; create table long_numbers as
+               select g, (g || '.' || repeat('123456789', 500))::numeric n from generate_series(1, 2) g""")
+    numbers = "select x from generate_series(1, 30) x where random() < 2 and not pg_input_is_valid('x' || x, 'int')"
+    for divisor in 256, 512, 1024, 2048:
+        c.query(f"set local debug_threshold_divisor = {divisor}")
+        expect(c, f"select floor(sum(n::float8 + (g in ({numbers}))::int)) from long_numbers", "5")
+    c.query("rollback")
+
+
 def a_restart_forgets_the_rest_of_a_slice():
     expect(c, """select (select split_part(v, 'x', 1) from (select made(id * g, size) v from t offset 0) s
                          where v not like '1x%' limit 1) from generate_series(1, 4) g""", "2", "2", "3", "4")
@@ -175,4 +185,5 @@ with server.Server(sys.argv[1], "--set", "memory_limit=64MB", "--set", "synchron
             very_long_rows_are_spilled_one_at_a_time, a_collected_value_is_converted_below_the_join,
             a_document_under_a_limit_is_computed_once, an_error_waits_for_its_row,
             a_restart_forgets_the_rest_of_a_slice, a_running_list_is_returned_in_slices,
-            a_joined_value_is_not_copied_for_each_row, a_full_slice_is_no_invalid_input)
+            a_joined_value_is_not_copied_for_each_row, a_full_slice_is_no_invalid_input,
+            a_subquery_does_not_see_a_full_slice)

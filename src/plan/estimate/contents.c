@@ -29,7 +29,7 @@ static const Expr *constant_of(const Planner *p, const Expr *e)
     return expr_is_const(e) && e->u.value != NULL ? e : NULL;
 }
 
-static double of_ranges(const Planner *p, const ContentTest *test)
+static double of_ranges(const ContentTest *test)
 {
     static const char *const operators[] = {
         [RANGE_OVERLAPS] = "&&",         [RANGE_CONTAINS] = "@>", [RANGE_IS_CONTAINED] = "<@",
@@ -37,8 +37,8 @@ static double of_ranges(const Planner *p, const ContentTest *test)
         [RANGE_BEGINS_NO_EARLIER] = "&>"};
     for (unsigned i = 0; i < ARRAY_LEN(operators); i++) {
         if (strcmp(test->operator, operators[i]) == 0) {
-            return range_histograms_estimate(p->cx, &test->statistics->ranges, test->subject->type.oid,
-                                             (RangeRelation)i, test->value->type.oid, test->value->u.value);
+            return range_histograms_estimate(&test->statistics->ranges, test->subject->type.oid, (RangeRelation)i,
+                                             test->value->type.oid, test->value->u.value);
         }
     }
     return -1;
@@ -80,7 +80,7 @@ static double of_values(const Planner *p, const ContentTest *test, const Expr *c
         return is_cast ? -1 : of_boxes(p, test, condition); /* A geography's distances are not a geometry's. */
     }
     if (range_kind(type) != NULL) {
-        return of_ranges(p, test);
+        return of_ranges(test);
     }
     if (type == OID_TSVECTOR) {
         return other == OID_TSQUERY && strncmp(test->operator, "@@", 2) == 0 ? estimate_text_search(p, test) : -1;

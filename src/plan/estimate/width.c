@@ -44,7 +44,7 @@ static bool as_offset(const Planner *p, const Expr *e, Oid to, double *out)
         return true;
     }
     double number;
-    if (!facts_as_number(p, &plain, e->u.value, &number)) {
+    if (!facts_as_number(&plain, e->u.value, &number)) {
         return false;
     }
     *out = number * unit_of(to);
@@ -73,7 +73,7 @@ static const Expr *without_offsets(const Planner *p, const Expr *e, double *out_
 }
 
 /* Returns the distance between the first and the third quartile of the histogram, or 0 if it is not known. */
-static double quartile_distance(const Planner *p, const Facts *f, Oid type)
+static double quartile_distance(const Facts *f, Oid type)
 {
     const ValueType plain = value_type_of(type);
     const uint32_t n = f->histogram.n;
@@ -84,7 +84,7 @@ static double quartile_distance(const Planner *p, const Facts *f, Oid type)
     }
     array_element(&f->histogram, n / 4, values[0]);
     array_element(&f->histogram, n - 1 - n / 4, values[1]);
-    if (!facts_as_number(p, &plain, values[0], &low) || !facts_as_number(p, &plain, values[1], &high)) {
+    if (!facts_as_number(&plain, values[0], &low) || !facts_as_number(&plain, values[1], &high)) {
         return 0;
     }
     return (high - low) * unit_of(type);
@@ -98,7 +98,7 @@ double estimate_by_width(const Planner *p, const Expr *subject, const Expr *lowe
         return -1;
     }
     const Facts f = facts_of(p, column, 1, true);
-    const double half_of_the_values = quartile_distance(p, &f, column->type.oid);
+    const double half_of_the_values = quartile_distance(&f, column->type.oid);
     if (!(above >= below && half_of_the_values > 0)) { /* NaN too */
         return -1;
     }

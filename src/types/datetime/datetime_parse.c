@@ -30,6 +30,7 @@ typedef struct Parser {
     bool expect_time; /* after ISO's T */
     bool time_only;
     Str zone_name;
+    bool lacks_memory; /* to load a zone */
     DtParsed *out;
 } Parser;
 
@@ -341,6 +342,7 @@ static Dt named_zone(Parser *p, const Field *f)
     }
     if (st != ST_OK || zone == NULL) {
         p->zone_name = name;
+        p->lacks_memory |= st == ST_OUT_OF_MEMORY;
         return DT_BAD;
     }
     p->seen |= HAS_ZONE;
@@ -633,6 +635,9 @@ Status datetime_parse(FnCtx *fx, Str text, const char *type, bool time_only, DtP
         return ctx_nomem(fx->cx, text.len);
     }
     Dt dt = p.nfields > 0 ? decode(&p, time_only) : DT_BAD;
+    if (p.lacks_memory) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
     int len = (int)text.len;
     Status st;
     switch (dt) {

@@ -44,38 +44,15 @@ static Status float_range(FnCtx *fx, const Num *x, const char *type)
 KERNEL_FN(k_to_float8)
 {
     NUM_ROWS(
-        double, r = num_to_f64(fx->cx, fx->arena, &x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
+        double, r = num_to_f64(&x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
             return fn_fail(fx, row, float_range(fx, &x, "double precision"));
         })
-}
-
-/* Through the decimal text, not through double: one rounding. */
-static float num_to_f32(FnCtx *fx, const Num *x)
-{
-    double d = num_to_f64(fx->cx, fx->arena, x);
-    float f = (float)d;
-    /* Double rounding matters only when d is exactly between two floats; then the decimal value decides. */
-    if (num_is_special(x) || (double)f == d) {
-        return f;
-    }
-    float other = nextafterf(f, d > (double)f ? INFINITY : -INFINITY);
-    if (((double)f + (double)other) / 2 != d) {
-        return f;
-    }
-    Num exact;
-    Num diff;
-    if (num_from_f64(fx->cx, fx->arena, d, 60, &exact) != ST_OK ||
-        num_sub(fx->cx, fx->arena, x, &exact, &diff) != ST_OK || diff.n == 0) {
-        return f;
-    }
-    bool up = diff.kind == NUM_POS;
-    return up == (other > f) ? other : f;
 }
 
 KERNEL_FN(k_to_float4)
 {
     NUM_ROWS(
-        float, r = num_to_f32(fx, &x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
+        float, r = num_to_f32(&x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
             return fn_fail(fx, row, float_range(fx, &x, "real"));
         })
 }

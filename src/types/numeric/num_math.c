@@ -397,7 +397,7 @@ Status num_exp(Ctx *cx, Arena *a, const Num *x, Num *out)
         *out = x->kind == NUM_NEG_INF ? num_zero(0) : *x;
         return ST_OK;
     }
-    double value = num_to_f64(cx, a, x);
+    double value = num_to_f64(x);
     double dweight = value * LOG10_E;
     dweight = fmin(fmax(dweight, -NUM_RESULT_SCALE_MAX), NUM_RESULT_SCALE_MAX);
     int rscale = clamp_scale(NUM_SIG_DIGITS_MIN - (int)dweight, x->dscale);
@@ -505,7 +505,7 @@ static Status power_finite(Ctx *cx, Arena *a, const Num *x, const Num *y, Num *o
     if (st != ST_OK) {
         return st;
     }
-    double value = num_to_f64(cx, a, &rounded);
+    double value = num_to_f64(&rounded);
     if (fabs(value) > NUM_RESULT_SCALE_MAX * 3.01) {
         if (value > 0) {
             return err_set(cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "value overflows numeric format");

@@ -4,10 +4,12 @@
 #include "access/numeric_view.h"
 #include "types/numeric/numeric.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "types/numeric/num_limbs.h"
 #include "types/numeric/num_small.h"
 
@@ -368,7 +370,28 @@ bool num_to_i64(const Num *v, int64_t *out)
     return true;
 }
 
-double num_to_f64(Ctx *cx, Arena *a, const Num *v)
+/* A value that lies halfway between two doubles has at most 768 significant digits. The first limb may have only one. */
+enum { DECIDING_LIMBS = 768 / NUM_BASE_DIGITS + 2, FLOAT_TEXT_BYTES = DECIDING_LIMBS * NUM_BASE_DIGITS + 16 };
+
+/* Writes a text that rounds to the same float or double as v. One digit stands for all limbs after the deciding ones. */
+static const char *float_text(const Num *v, char text[static FLOAT_TEXT_BYTES])
+{
+    const uint32_t n_kept = MIN(v->n, (uint32_t)DECIDING_LIMBS);
+    bool has_rest = false;
+    char *end = text;
+    *end++ = v->kind == NUM_NEG ? '-' : '+';
+    for (uint32_t i = 0; i < n_kept; i++, end += NUM_BASE_DIGITS) {
+        num_put_limb(end, v->limbs[i]);
+    }
+    for (uint32_t i = n_kept; i < v->n && !has_rest; i++) {
+        has_rest = v->limbs[i] != 0;
+    }
+    const int exponent = (v->weight + 1 - (int)n_kept) * NUM_BASE_DIGITS - 1;
+    (void)snprintf(end, (size_t)(text + FLOAT_TEXT_BYTES - end), "%de%d", has_rest, exponent);
+    return text;
+}
+
+double num_to_f64(const Num *v)
 {
     if (num_is_special(v)) {
         return v->kind == NUM_NAN ? NAN : v->kind == NUM_INF ? INFINITY : -INFINITY;
@@ -381,14 +404,23 @@ double num_to_f64(Ctx *cx, Arena *a, const Num *v)
         /* Both exact: one rounding, so the quotient is the nearest double (Clinger's fast path). */
         return (double)exact / pow10_f64[v->dscale];
     }
-    char *digits;
-    size_t n;
-    int32_t dweight;
-    if (num_to_digits(cx, a, v, &digits, &n, &dweight) != ST_OK) {
-        return NAN;
+    char text[FLOAT_TEXT_BYTES];
+    return strtod(float_text(v, text), NULL);
+}
+
+/* Rounding first to a double gives the wrong float only if that double lies halfway between two floats. */
+float num_to_f32(const Num *v)
+{
+    const double wide = num_to_f64(v);
+    const uint64_t half = UINT64_C(1) << (DBL_MANT_DIG - FLT_MANT_DIG - 1);
+    uint64_t bits;
+    memcpy(&bits, &wide, sizeof bits);
+    const bool is_subnormal = wide != 0 && fabs(wide) < (double)FLT_MIN;
+    if (!is_subnormal && bits % (2 * half) != half) {
+        return (float)wide;
     }
-    char *text = arena_printf(a, "%s%.*se%d", v->kind == NUM_NEG ? "-" : "", (int)n, digits, dweight - (int32_t)n + 1);
-    return text == NULL ? NAN : strtod(text, NULL);
+    char text[FLOAT_TEXT_BYTES];
+    return strtof(float_text(v, text), NULL);
 }
 
 Status num_from_f64(Ctx *cx, Arena *a, double v, int digits, Num *out)
@@ -398,6 +430,7 @@ Status num_from_f64(Ctx *cx, Arena *a, double v, int digits, Num *out)
         return ST_OK;
     }
     char buf[40];
+    ASSERT(digits <= DBL_DECIMAL_DIG);
     int len = snprintf(buf, sizeof buf, "%.*g", digits, v);
     return num_parse(cx, a, (Str){buf, (size_t)len}, out);
 }

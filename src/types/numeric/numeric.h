@@ -70,7 +70,9 @@ STATUS num_from_i128(Ctx *cx, Arena *a, Int128 value, int scale, Num *out);
 STATUS num_from_f64(Ctx *cx, Arena *a, double v, int digits, Num *out); /* 15 digits for float8, 6 for float4 */
 /* value * 10^scale exactly; false when it is special, has more fraction digits, or does not fit in 38 digits. */
 bool num_to_i128(const Num *v, int scale, Int128 *out);
-double num_to_f64(Ctx *cx, Arena *a, const Num *v);
+/* The nearest value, which is infinite or zero beyond the range of the type. */
+double num_to_f64(const Num *v);
+float num_to_f32(const Num *v);
 /* Rounds half away from zero to an integer; false when it does not fit (special values too). */
 bool num_to_i64(const Num *v, int64_t *out);
 void num_append(const Num *v, StrBuf *sb); /* text with exactly dscale digits after the point */

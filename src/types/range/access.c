@@ -160,8 +160,8 @@ static Status numeric_distance(FnCtx *fx, const StrView *a, const StrView *b, do
     TRY(num_from_view(fx->cx, fx->arena, a, &x));
     TRY(num_from_view(fx->cx, fx->arena, b, &y));
     TRY(num_sub(fx->cx, fx->arena, &x, &y, &difference));
-    *out = num_to_f64(fx->cx, fx->arena, &difference);
-    return isnan(*out) && difference.kind != NUM_NAN ? ctx_nomem(fx->cx, 0) : ST_OK;
+    *out = num_to_f64(&difference);
+    return ST_OK;
 }
 
 static const double MICROSECONDS_PER_SECOND = 1e6;

@@ -27,7 +27,7 @@ static double integer_position(const RangeKind *kind, int64_t value)
 }
 
 /* Returns the bound in the unit of lengths, or NaN if it is no number. */
-static double position_of(Ctx *cx, const RangeKind *kind, const RangeBound *bound)
+static double position_of(const RangeKind *kind, const RangeBound *bound)
 {
     uint64_t value[2] VALUE_ALIGNED;
     uint32_t scratch[64];
@@ -48,16 +48,16 @@ static double position_of(Ctx *cx, const RangeKind *kind, const RangeBound *boun
         return NAN;
     }
     num_peek((const StrView *)value, &number, scratch, ARRAY_LEN(scratch));
-    return num_to_f64(cx, cx->arena, &number);
+    return num_to_f64(&number);
 }
 
 /* As in PostgreSQL, a range whose bounds are no numbers has the length 1. */
-static double length_of(Ctx *cx, const RangeKind *kind, const Range *range)
+static double length_of(const RangeKind *kind, const Range *range)
 {
     if (range->lower.infinite || range->upper.infinite) {
         return INFINITY;
     }
-    const double length = position_of(cx, kind, &range->upper) - position_of(cx, kind, &range->lower);
+    const double length = position_of(kind, &range->upper) - position_of(kind, &range->lower);
     return isnan(length) ? 1 : length;
 }
 
@@ -96,7 +96,7 @@ static Status sort_parts(Ctx *cx, Oid type, const StrView *values, uint32_t n, R
         if (!range.empty) {
             parts.lowers[parts.n] = range.lower;
             parts.uppers[parts.n] = range.upper;
-            parts.lengths[parts.n++] = length_of(cx, kind, &range);
+            parts.lengths[parts.n++] = length_of(kind, &range);
         }
     }
     TRY(sort_array(cx, parts.lowers, parts.n, sizeof(RangeBound), compare_bounds, (void *)(uintptr_t)kind));
@@ -136,7 +136,6 @@ Status range_histograms_make(Ctx *cx, Oid type, const StrView *values, uint32_t 
 /* ---- estimating ---- */
 
 typedef struct Histograms {
-    Ctx *cx;
     const RangeKind *kind;
     ArrayView bounds, lengths;
 } Histograms;
@@ -156,7 +155,7 @@ static double quantile_position(const Histograms *h, uint32_t i, bool is_upper)
 {
     StrView storage;
     const RangeBound bound = quantile(h, i, is_upper, &storage);
-    return position_of(h->cx, h->kind, &bound);
+    return position_of(h->kind, &bound);
 }
 
 /* Returns the part of the bounds that lie below the position `x`, given that `n_below` of the quantiles do. */
@@ -187,7 +186,7 @@ static double part_below(const Histograms *h, bool is_upper, const RangeBound *b
             high = middle;
         }
     }
-    return interpolate(h, is_upper, low, position_of(h->cx, h->kind, bound));
+    return interpolate(h, is_upper, low, position_of(h->kind, bound));
 }
 
 static double lowers_below(const Histograms *h, double x)
@@ -211,7 +210,7 @@ static double lowers_below(const Histograms *h, double x)
 static double nested_by_lengths(const Histograms *h, const Range *query, bool is_inside)
 {
     enum { LENGTHS_MAX = 16 };
-    const double begin = position_of(h->cx, h->kind, &query->lower), end = position_of(h->cx, h->kind, &query->upper);
+    const double begin = position_of(h->kind, &query->lower), end = position_of(h->kind, &query->upper);
     const uint32_t n = MIN(h->lengths.n, LENGTHS_MAX);
     if (n == 0 || !isfinite(end - begin)) {
         return 0;
@@ -264,10 +263,10 @@ static bool read_query(Oid type, Oid value_type, const void *value, Range *out)
     return true;
 }
 
-double range_histograms_estimate(Ctx *cx, const RangeHistograms *h, Oid type, RangeRelation relation, Oid value_type,
+double range_histograms_estimate(const RangeHistograms *h, Oid type, RangeRelation relation, Oid value_type,
                                  const void *value)
 {
-    Histograms views = {.cx = cx, .kind = range_kind(type)};
+    Histograms views = {.kind = range_kind(type)};
     Range query;
     ASSERT(views.kind != NULL);
     if (h->bounds.len == 0 || !read_query(type, value_type, value, &query)) {

@@ -40,7 +40,7 @@ typedef enum RangeRelation {
  * `value_type`. That is a range, a multirange or a bound. Returns a negative number if the histograms cannot tell.
  * cx->arena is scratch.
  */
-double range_histograms_estimate(Ctx *cx, const RangeHistograms *h, Oid type, RangeRelation relation, Oid value_type,
+double range_histograms_estimate(const RangeHistograms *h, Oid type, RangeRelation relation, Oid value_type,
                                  const void *value);
 
 #endif

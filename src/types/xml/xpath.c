@@ -31,6 +31,16 @@ static const xmlChar *terminated(FnCtx *fx, const StrView *text)
     return (const xmlChar *)arena_strndup(fx->arena, strview_ptr(text), text->len);
 }
 
+static Status register_namespace(Search *s, const StrView *prefix, const StrView *uri, bool *out_is_accepted)
+{
+    const xmlChar *prefix_text = terminated(s->fx, prefix), *uri_text = terminated(s->fx, uri);
+    if (prefix_text == NULL || uri_text == NULL) {
+        return ctx_nomem(s->fx->cx, (size_t)prefix->len + uri->len);
+    }
+    *out_is_accepted = xmlXPathRegisterNs(s->context, prefix_text, uri_text) == 0;
+    return ST_OK;
+}
+
 static Status declare_namespaces(Search *s, const StrView *pairs)
 {
     Ctx *cx = s->fx->cx;
@@ -48,7 +58,9 @@ static Status declare_namespaces(Search *s, const StrView *pairs)
         }
         array_element(&a, i, &prefix);
         array_element(&a, i + 1, &uri);
-        if (xmlXPathRegisterNs(s->context, terminated(s->fx, &prefix), terminated(s->fx, &uri)) != 0) {
+        bool is_accepted = false;
+        TRY(register_namespace(s, &prefix, &uri, &is_accepted));
+        if (!is_accepted) {
             return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "could not register XML namespace with name \"%.*s\"",
                            (int)prefix.len, strview_ptr(&prefix));
         }
@@ -329,8 +341,9 @@ static Status add_rows(Search *s, SrfState *state, const void *const *values, xm
     TRY(open_document(s, values[0]));
     while (record_next(&namespaces, &prefix) && record_next(&namespaces, &uri)) {
         TRY(uri.is_null ? must_not_be_null(s, "namespace URI") : ST_OK);
-        if (xmlXPathRegisterNs(s->context, terminated(s->fx, (const void *)prefix.value),
-                               terminated(s->fx, (const void *)uri.value)) != 0) {
+        bool is_accepted = false;
+        TRY(register_namespace(s, (const void *)prefix.value, (const void *)uri.value, &is_accepted));
+        if (!is_accepted) {
             return err_set(s->fx->cx->err, ST_DATA_EXCEPTION, "could not set XML namespace");
         }
     }
