@@ -231,9 +231,10 @@ asan-tests-%: asan-programs
 	    --suite fuzz --suite sanitized --suite failures --suite sweep
 
 # It has no slow checks, so that CI compiles and links all files without them too.
+# The tests are only compiled, because `make test` builds them with clang on a system that lacks GCC 16.
 clang-program: deps-test $(WITH_CONSOLE)
 	$(WITH_CLANG) $(CONFIGURE) $(BUILD)-clang $(O0_SETUP) -Dslow_checks=disabled -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)
-	$(NINJA) -C $(BUILD)-clang rustdb
+	$(NINJA) -C $(BUILD)-clang rustdb $$(ninja -C $(BUILD)-clang -t targets all | sed -n 's/^\(tests\/.*\.o\): .*/\1/p')
 
 clang: clang-program ### build with clang, which warns about other things than gcc, and run the isolation specifications under its thread sanitizer
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-clang --no-rebuild --timeout-multiplier 3 isolation/specs

@@ -274,7 +274,7 @@ static void release_what_is_not_held(void)
 static void enter_a_latch_under_a_higher_lock(void)
 {
     SpinLock s;
-    int latch;
+    int latch = 0;
     spin_init(&s, RANK_UNDO);
     spin_lock(&s);
     rank_enter(&latch, RANK_LATCH);
