@@ -30,7 +30,7 @@ typedef struct Parser {
     bool expect_time; /* after ISO's T */
     bool time_only;
     Str zone_name;
-    bool lacks_memory; /* to load a zone */
+    Status zone_failure; /* why a zone could not be loaded; the statement's error has the message */
     DtParsed *out;
 } Parser;
 
@@ -335,14 +335,14 @@ static Dt named_zone(Parser *p, const Field *f)
     if (p->seen & HAS_ZONE) {
         return DT_BAD;
     }
-    Status st = a != NULL ? tz_of_abbreviation(cache, a, NULL, &p->out->room, &zone)
-                          : tz_find(cache, name, NULL, &p->out->room, &zone);
+    Status st = a != NULL ? tz_of_abbreviation(cache, a, p->fx->cx->err, &p->out->room, &zone)
+                          : tz_find(cache, name, p->fx->cx->err, &p->out->room, &zone);
     if (st == ST_OK && zone == NULL && a != NULL) {
         return set_zone(p, -a->east_s);
     }
     if (st != ST_OK || zone == NULL) {
         p->zone_name = name;
-        p->lacks_memory |= st == ST_OUT_OF_MEMORY;
+        p->zone_failure = st != ST_OK ? st : p->zone_failure;
         return DT_BAD;
     }
     p->seen |= HAS_ZONE;
@@ -635,8 +635,8 @@ Status datetime_parse(FnCtx *fx, Str text, const char *type, bool time_only, DtP
         return ctx_nomem(fx->cx, text.len);
     }
     Dt dt = p.nfields > 0 ? decode(&p, time_only) : DT_BAD;
-    if (p.lacks_memory) {
-        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    if (p.zone_failure != ST_OK) {
+        return p.zone_failure;
     }
     int len = (int)text.len;
     Status st;

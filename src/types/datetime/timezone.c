@@ -9,6 +9,7 @@
 
 #include "base/map.h"
 #include "base/rng.h"
+#include "base/try.h"
 #include "os/file.h"
 #include "os/installed.h"
 #include "os/thread.h"
@@ -293,6 +294,16 @@ void tz_cache_free(TzCache *c)
     mem_free(c->budget, c, sizeof *c);
 }
 
+/* What cannot be read counts as no zone, unless the cause is a shortage: the zone may then exist. */
+static Status fail_if_shortage(Status st, Error *err)
+{
+    switch (st) {
+    case ST_OUT_OF_MEMORY: return err_set(err, st, NULL);
+    case ST_INSUFFICIENT_RESOURCES: return err_set(err, st, "could not read a time zone: too many open files");
+    default: return ST_OK;
+    }
+}
+
 /* Looks for an entry whatever its case; the exact spelling replaces the part of the path. */
 typedef struct NameSearch {
     Str wanted;
@@ -312,20 +323,21 @@ static Status match_name(void *arg, const char *name)
 }
 
 /* Turns the name into the path as spelled on disk. */
-static bool spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1])
+static Status spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1], Error *err, bool *out_exists)
 {
     size_t done = 0;
+    *out_exists = false;
     path[0] = '\0';
     for (unsigned parts = 1; done < name.len; parts++) {
         const char *slash = memchr(name.p + done, '/', name.len - done);
         size_t part = slash != NULL ? (size_t)(slash - name.p) - done : name.len - done;
         NameSearch s = {.wanted = {name.p + done, part}};
         if (part == 0 || name.p[done] == '.' || parts > PATH_PARTS_MAX) {
-            return false;
+            return ST_OK;
         }
         Status st = vfs_list(c->vfs, path, match_name, &s, NULL);
         if ((st != ST_OK && st != ST_END) || !s.ok) {
-            return false;
+            return fail_if_shortage(st, err);
         }
         size_t at = done == 0 ? 0 : done;
         if (done > 0) {
@@ -335,7 +347,8 @@ static bool spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1])
         path[at + part] = '\0';
         done += part + 1;
     }
-    return name.len > 0 && name.p[name.len - 1] != '/';
+    *out_exists = name.len > 0 && name.p[name.len - 1] != '/';
+    return ST_OK;
 }
 
 static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TzTable *tz, Error *err, bool *out_ok)
@@ -343,10 +356,10 @@ static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TzTable *tz,
     File *f;
     uint64_t bytes;
     *out_ok = false;
-    if (vfs_open(vfs, path, FILE_READONLY, NULL, &f) != ST_OK) {
-        return ST_OK;
+    Status st = vfs_open(vfs, path, FILE_READONLY, NULL, &f);
+    if (st != ST_OK) {
+        return fail_if_shortage(st, err);
     }
-    Status st = ST_OK;
     uint8_t *buf = NULL;
     if (file_size(f, NULL, &bytes) == ST_OK && bytes >= 44 && bytes <= FILE_BYTES_MAX) {
         buf = mem_alloc(budget, bytes);
@@ -377,18 +390,23 @@ static Status note_top_level(void *arg, const char *name)
     return u64map_put(&c->top_level, name_hash(str_from(name)), 1) ? ST_OK : ST_OUT_OF_MEMORY;
 }
 
-/* A directory that cannot be read is tried again the next time. */
-static bool open_directory_locked(TzCache *c)
+/* A directory that cannot be read leaves c->vfs NULL, and is tried again the next time. */
+static Status open_directory_locked(TzCache *c, Error *err)
 {
+    if (c->vfs != NULL) {
+        return ST_OK;
+    }
     Vfs *vfs;
-    if (c->vfs == NULL && vfs_open_dir(c->budget, c->directory, false, NULL, &vfs) == ST_OK) {
-        if (vfs_list(vfs, "", note_top_level, c, NULL) == ST_OK) {
+    Status st = vfs_open_dir(c->budget, c->directory, false, NULL, &vfs);
+    if (st == ST_OK) {
+        st = vfs_list(vfs, "", note_top_level, c, NULL);
+        if (st == ST_OK) {
             c->vfs = vfs;
         } else {
             vfs_free(vfs);
         }
     }
-    return c->vfs != NULL;
+    return fail_if_shortage(st, err);
 }
 
 /* *out is NULL if no file has this name. */
@@ -399,8 +417,12 @@ static Status load_zone_locked(TzCache *c, Str name, Error *err, TzTable **out)
     const Str first_part = {name.p, slash != NULL ? (size_t)(slash - name.p) : name.len};
     uint64_t listed;
     *out = NULL;
-    if (!open_directory_locked(c) || !u64map_get(&c->top_level, name_hash(first_part), &listed) ||
-        !spell_path(c, name, path)) {
+    bool exists = false;
+    TRY(open_directory_locked(c, err));
+    if (c->vfs != NULL && u64map_get(&c->top_level, name_hash(first_part), &listed)) {
+        TRY(spell_path(c, name, path, err, &exists));
+    }
+    if (!exists) {
         return ST_OK;
     }
     bool ok = false;
@@ -482,7 +504,7 @@ typedef struct ZoneWalk {
     Vfs *vfs;
     TzVisit visit;
     void *arg;
-    Status status; /* why the walk has stopped; what cannot be listed does not stop it */
+    Status status; /* why the walk has stopped */
     unsigned depth;
     char path[NAME_MAX_BYTES + 1];
 } ZoneWalk;
@@ -508,7 +530,7 @@ static Status visit_directory(ZoneWalk *w)
     w->depth++;
     Status listed = vfs_list(w->vfs, w->path, visit_entry, w, NULL);
     w->depth--;
-    return listed == ST_OK ? ST_OK : w->status;
+    return w->status != ST_OK ? w->status : fail_if_shortage(listed, w->cx->err);
 }
 
 static Status visit_entry(void *arg, const char *name)
@@ -529,7 +551,9 @@ static Status visit_entry(void *arg, const char *name)
 Status tz_each(Ctx *cx, const TzCache *c, TzVisit visit, void *arg)
 {
     ZoneWalk w = {.cx = cx, .visit = visit, .arg = arg, .status = ST_OK};
-    if (c == NULL || vfs_open_dir(cx->budget, c->directory, false, NULL, &w.vfs) != ST_OK) {
+    const Status opened = c != NULL ? vfs_open_dir(cx->budget, c->directory, false, NULL, &w.vfs) : ST_FILE_NOT_FOUND;
+    if (opened != ST_OK) {
+        TRY(fail_if_shortage(opened, cx->err));
         Status st = visit(arg, &utc_zone);
         return st == ST_OK ? visit(arg, &gmt_zone) : st;
     }

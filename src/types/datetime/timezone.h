@@ -32,6 +32,7 @@ void tz_cache_free(TzCache *c); /* no TimeZone of it may be in use */
  * Finds a zone by name whatever the case ("Europe/Paris", "utc"), or a POSIX rule ("EST5EDT,M3.2.0,M11.1.0", "<+03>-3");
  * *out_zone NULL when there is none. The zone of a rule is built in `room`; others last as long as the cache. UTC, GMT and
  * rules need neither a cache, which may be NULL, nor the directory. From any thread.
+ * It fails only if memory or file descriptors are short.
  */
 STATUS tz_find(TzCache *cache, Str name, Error *err, TimeZone *room, const TimeZone **out_zone);
 /*

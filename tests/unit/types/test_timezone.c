@@ -4,6 +4,7 @@
 #include "types_test.h"
 
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "types/datetime/timezone.h"
 
@@ -64,6 +65,61 @@ static void rules_take_no_memory(void **state)
     budget_done(&budget);
 }
 
+/* Raises the limit until the zone is found, so that each allocation on the way is refused once. */
+static void refused_memory_is_no_unknown_zone(void **state)
+{
+    (void)state;
+    Status st = ST_OUT_OF_MEMORY;
+    for (size_t spare = 0; st == ST_OUT_OF_MEMORY; spare += 16) {
+        Budget budget;
+        TzCache *cache;
+        const TimeZone *zone;
+        budget_init(&budget, "test", NULL, 0, 0);
+        assert_int_equal(tz_cache_new(&budget, NULL, NULL, &cache), ST_OK);
+        budget_set_limit(&budget, budget_used(&budget) + spare);
+        st = tz_find(cache, STR_LIT("Europe/Berlin"), NULL, &(TimeZone){0}, &zone);
+        assert_true(st == ST_OUT_OF_MEMORY || offset_in_2012(zone) == 7200);
+        tz_cache_free(cache);
+        budget_done(&budget);
+    }
+}
+
+static Status count_zone(void *count, const TimeZone *zone)
+{
+    (void)zone;
+    ++*(int *)count;
+    return ST_OK;
+}
+
+static void a_lack_of_descriptors_is_no_unknown_zone(void **state)
+{
+    (void)state;
+    Budget budget;
+    Error err;
+    Ctx cx;
+    TzCache *cache;
+    TimeZone room;
+    struct rlimit usual;
+    budget_init(&budget, "test", NULL, 0, 0);
+    err_clear(&err);
+    ctx_init(&cx, &err, &budget, NULL);
+    assert_int_equal(tz_cache_new(&budget, NULL, NULL, &cache), ST_OK);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_non_null(find(cache, "Asia/Tokyo", &room)); /* opens the directory */
+
+    const TimeZone *zone;
+    int zones = 0;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, usual.rlim_max}), 0);
+    const Status found = tz_find(cache, STR_LIT("Europe/Berlin"), NULL, &room, &zone);
+    const Status listed = tz_each(&cx, cache, count_zone, &zones);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(found, ST_INSUFFICIENT_RESOURCES);
+    assert_int_equal(listed, ST_INSUFFICIENT_RESOURCES);
+    assert_int_equal(offset_in_2012(find(cache, "Europe/Berlin", &room)), 7200);
+    tz_cache_free(cache);
+    budget_done(&budget);
+}
+
 static void every_abbreviation_is_found(void **state)
 {
     (void)state;
@@ -80,6 +136,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(utc_and_rules_need_no_directory),
         cmocka_unit_test(rules_take_no_memory),
+        cmocka_unit_test(refused_memory_is_no_unknown_zone),
+        cmocka_unit_test(a_lack_of_descriptors_is_no_unknown_zone),
         cmocka_unit_test(every_abbreviation_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
