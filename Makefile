@@ -75,6 +75,8 @@ O0_SETUP := -Doptimization=0 -Dc_args=-g1 $(FAST_LINK)
 # The commits of the releases from which a running cluster is upgraded, newest first.
 RELEASES := d39cd759 ba6d4697 3061e359 2bcce3b2
 LAST_RELEASE := $(firstword $(RELEASES))
+# A commit in which clang-tidy has passed all files, with the present .clang-tidy.
+LINTED_AT := 20a727938
 # $(call build_release,COMMIT,DIR,SETUP). The script caches whole builds.
 build_release = CCACHE_DISABLE=1 JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/build_release.sh $(1) $(2) -Ddebug=false -Dc_args=-w $(3)
 OLD_NODE_SETUP := -Doptimization=0 -Dslow_checks=enabled $(FAST_LINK)
@@ -87,7 +89,7 @@ FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
 .PHONY: all console plugin optimized install deb dist python-package node-package image distros help help-all deps deps-test deps-oracle run cluster configure-test build-tests check test \
-        test-all test-rest hostile ci-more warnings asan-programs asan-short-programs asan-short asan clang-program clang previous-release clients format lint lint-new lint-all docs clean
+        test-all test-rest test-long test-longest hostile ci-more warnings asan-programs asan-short-programs asan-short asan clang previous-release clients format lint lint-new lint-all docs clean
 
 all: deps $(WITH_CONSOLE) ## build the program: build/rustdb
 	$(if $(CROSS),tools/install-deps.sh cross && tools/package/sysroot.py $(QUICK))
@@ -162,7 +164,7 @@ deps-test:
 deps-oracle:
 	@tools/install-deps.sh oracle
 
-test-rest kill long-reader: deps-oracle
+test-long test-longest kill long-reader: deps-oracle
 
 run: all ## build, start the server on data/, open the shell on it
 	@tools/run.sh $(BUILD)/rustdb $(DATA)
@@ -190,17 +192,22 @@ previous-release: deps-test
 	@$(call with_plugin,)
 	if git cat-file -e $(LAST_RELEASE); then $(call build_release,$(LAST_RELEASE),$(BUILD)-test/previous,$(OLD_NODE_SETUP)); fi
 
-test-rest: build-tests previous-release ### the tests that `make test` leaves out
+test-rest: test-long test-longest ### the tests that `make test` leaves out
+
+test-long: build-tests previous-release ### those of them that CI runs: tests/long.txt
 	@$(RUN_TESTS) $(BUILD)-test --long $(WAITING_TEST_ARGS)
+
+test-longest: build-tests ### those that CI leaves to `make release-check`: tests/longest.txt
+	@$(RUN_TESTS) $(BUILD)-test --longest $(WAITING_TEST_ARGS)
 
 hostile: configure-test ### the SQL tests again, each under two rare conditions: a tiny pool, equal hashes, crashes and others
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite hostile
 
 # The prerequisites install and fetch all that the steps share.
-ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: the other tests, sanitizers and linters
-	@tools/steps.sh test-rest 'asan-short-programs clang-program'; first=$$?; \
-	    tools/steps.sh 'asan-short' 'clang lint-new' && exit $$first
+ci-more: deps-oracle build-tests $(NODE_MODULES) ## what CI runs after `make test`: long tests, sanitizers and linters
+	@tools/steps.sh test-long asan-short-programs; first=$$?; \
+	    tools/steps.sh asan-short lint-new && exit $$first
 
 warnings: deps $(WITH_CONSOLE) ### compile at -O2, and fail at a warning
 	$(CONFIGURE) $(BUILD)-warnings -Ddebug=false -Doptimization=2 $(CONSOLE_SETUP)
@@ -210,9 +217,11 @@ warnings: deps $(WITH_CONSOLE) ### compile at -O2, and fail at a warning
 WITH_CLANG := CC="$$(command -v ccache) clang-22"
 
 # clang at -O0 compiles this in a third of the time of gcc at -O1, which pays only in the long runs.
+# It has no slow checks, so that CI compiles and links all files without them too.
+# The C tests are only compiled, because `make test` builds them with clang on a system that lacks GCC 16.
 asan-short-programs: deps-test
-	$(WITH_CLANG) $(CONFIGURE) $(BUILD)-asan-short $(O0_SETUP) -Db_sanitize=address,undefined -Db_lundef=false
-	$(NINJA) -C $(BUILD)-asan-short rustdb fuzzers
+	$(WITH_CLANG) $(CONFIGURE) $(BUILD)-asan-short $(O0_SETUP) -Dslow_checks=disabled -Db_sanitize=address,undefined -Db_lundef=false
+	$(NINJA) -C $(BUILD)-asan-short rustdb fuzzers $$(ninja -C $(BUILD)-asan-short -t targets all | sed -n 's/^\(tests\/.*\.o\): .*/\1/p')
 	@$(call with_plugin,$(BUILD)-asan-short)
 
 asan-short: asan-short-programs ### under the address and undefined-behaviour sanitizers: the SQL files, a hunt, the fuzzers' seeds
@@ -230,13 +239,9 @@ asan-tests-%: asan-programs
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan --part $*/4 $(SANITIZED_TEST_ARGS) \
 	    --suite fuzz --suite sanitized --suite failures --suite sweep
 
-# It has no slow checks, so that CI compiles and links all files without them too.
-# The tests are only compiled, because `make test` builds them with clang on a system that lacks GCC 16.
-clang-program: deps-test $(WITH_CONSOLE)
+clang: deps-test $(WITH_CONSOLE) ### run the isolation specifications under clang's thread sanitizer
 	$(WITH_CLANG) $(CONFIGURE) $(BUILD)-clang $(O0_SETUP) -Dslow_checks=disabled -Db_sanitize=thread -Db_lundef=false $(CONSOLE_SETUP)
-	$(NINJA) -C $(BUILD)-clang rustdb $$(ninja -C $(BUILD)-clang -t targets all | sed -n 's/^\(tests\/.*\.o\): .*/\1/p')
-
-clang: clang-program ### build with clang, which warns about other things than gcc, and run the isolation specifications under its thread sanitizer
+	$(NINJA) -C $(BUILD)-clang rustdb
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-clang --no-rebuild --timeout-multiplier 3 isolation/specs
 
 clients: ## real client libraries and applications against the server, and rolling upgrades from earlier releases
@@ -250,8 +255,8 @@ lint: deps-test $(NODE_MODULES) ## run the linters on the files that differ from
 	@test -z "$$(git status --porcelain web 2>&1)" || { cd web && npm run --silent lint; }
 
 lint-all: ### clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go vet; tsc, eslint and prettier
-lint-new: ### the same, but clang-tidy takes only the files that differ from the last release, and leaves out its path analysis
-lint-new: export CHECKED_AT := $(LAST_RELEASE)
+lint-new: ### the same, but clang-tidy takes only the files that differ from LINTED_AT, and leaves out its path analysis
+lint-new: export CHECKED_AT := $(LINTED_AT)
 
 # What lint-new leaves out concerns only C and C++.
 lint-all-%: deps-test $(NODE_MODULES)

@@ -48,9 +48,9 @@ SHORT_FORMS := HUNT_SECONDS=600 FUZZ_SECONDS=20 SQLSMITH_SECONDS=120 SOAK_SECOND
     FUZZERS= MODULES= TESTS= BENCH= OPTIMIZE= CONSOLE= CORPUS=
 given_or_short = '$(word 1,$(1))=$(or $($(word 1,$(1))),$(word 2,$(1)))'
 
-RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings plugin bench-release optimized-tests $(CLIENT_STEPS) oracle $(ASAN_STEPS) hunt hunt-spatial \
+RELEASE_STEPS := $(QUARTERS:%=lint-all-%) warnings test-longest plugin bench-release optimized-tests $(CLIENT_STEPS) oracle $(ASAN_STEPS) hunt hunt-spatial \
     $(GEOS_STEPS) wheel-neighbours library-leaks \
-    $(HOSTILE_STEPS) $(TSAN_STEPS) fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
+    $(HOSTILE_STEPS) $(TSAN_STEPS) clang fuzzers fuzz sqlsmith soak replay crash-encrypted kill kill-copies kill-subscribers \
     kill-changes subscriber moves restores damage mixed-pages long-reader history past projections cluster-failover cluster-history \
     test-via-follower test-placed cluster-sim cluster-soak growth-soak database-restores cluster-plants \
     $(SHARD_TEST_STEPS) shard-answers shard-sql shard-history shard-soak \

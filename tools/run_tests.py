@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """Runs a build directory's tests and counts their single cases.
 
-    tools/run_tests.py BUILD_DIR [--short | --long] [--threaded] [--part K/N] [arguments of meson test...]
+    tools/run_tests.py BUILD_DIR [--short | --long | --longest] [--threaded] [--part K/N] [arguments of meson test...]
 
---long runs the tests that tests/long.txt names, and --short all others. --threaded leaves out those of
-tests/single_threaded.txt. --part runs the K-th of every N tests that remain.
+--longest runs the tests that tests/longest.txt names, --long the others that tests/long.txt names, and --short all the
+rest. --threaded leaves out those of tests/single_threaded.txt. --part runs the K-th of every N tests that remain.
 
 Meson runs the programs and keeps their TAP output; this adds up the cases in it. The last line is
 `N passed, N failed[, N skipped]`. Exit status 1 when a case or a program failed, or when nothing ran.
@@ -24,6 +24,7 @@ import sys
 MESON = "/usr/bin/meson" if os.path.exists("/usr/bin/meson") else "meson"
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 LONG_TESTS = ROOT / "tests/long.txt"
+LONGEST_TESTS = LONG_TESTS.with_name("longest.txt")
 SINGLE_THREADED = LONG_TESTS.with_name("single_threaded.txt")
 LISTED_SKIPS = LONG_TESTS.with_name("skips.txt")
 SKIP = re.compile(r"^(?:(?:ok|1\.\.0)\b[^#\n]*# *skip|not ok\b[^#\n]*# *(?:skip|todo))\b *(.*)", re.I | re.M)
@@ -88,16 +89,16 @@ def registered(build_dir: str) -> list[dict]:
     return json.loads(pathlib.Path(build_dir, "meson-info/intro-tests.json").read_text(encoding="utf-8"))
 
 
-def pick(names: list[str], long_text: str, long: bool) -> list[str]:
-    """The names that match a pattern of long.txt, or all others."""
-    patterns = re.sub("#.*", "", long_text).split()
-    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns) == long]
+def pick(names: list[str], listing: pathlib.Path, listed: bool) -> list[str]:
+    """The names that match a pattern of the file, or all others."""
+    patterns = re.sub("#.*", "", listing.read_text(encoding="utf-8")).split()
+    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns) == listed]
 
 
 def with_chosen_names(tests: list[dict], arguments: list[str]) -> list[str]:
     """The arguments for Meson, with the names of the tests in place of our own options."""
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
-    for flag in "--short", "--long", "--threaded":
+    for flag in "--short", "--long", "--longest", "--threaded":
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--part", default="1/1")
     options, rest = parser.parse_known_args(arguments)
@@ -105,10 +106,12 @@ def with_chosen_names(tests: list[dict], arguments: list[str]) -> list[str]:
         return rest
     suites = {f"rustdb:{value}" for flag, value in zip(rest, rest[1:]) if flag == "--suite"}
     names = [test["name"] for test in tests if not suites or suites.intersection(test["suite"])]
+    if options.short or options.long or options.longest:
+        names = pick(names, LONGEST_TESTS, options.longest)
     if options.short or options.long:
-        names = pick(names, LONG_TESTS.read_text(encoding="utf-8"), options.long)
+        names = pick(names, LONG_TESTS, options.long)
     if options.threaded:
-        names = pick(names, SINGLE_THREADED.read_text(encoding="utf-8"), False)
+        names = pick(names, SINGLE_THREADED, False)
     part, parts = map(int, options.part.split("/"))
     return rest + (names[part - 1::parts] or sys.exit("No test is chosen."))
 

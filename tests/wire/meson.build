@@ -153,6 +153,8 @@ foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 test('wire/test_upgrade', python, args: [files('test_upgrade.py'), rustdb_program],
+  suite: 'wire', protocol: 'tap', timeout: 1800, priority: 1)
+test('wire/test_upgrade_checks', python, args: [files('test_upgrade.py'), rustdb_program, 'checks'],
   depends: sanitized ? rustdb_shared : python_core,
   suite: 'wire', protocol: 'tap', timeout: 1800, priority: 1)
 # One backup, with its check and a start from it: the short form of test_backup.

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """Directories that earlier releases wrote open whole, and their dumps load into RustDB and into PostgreSQL. Speaks TAP.
 
-    tests/wire/test_upgrade.py build/rustdb
+    tests/wire/test_upgrade.py build/rustdb [checks]
 
-They lie beside the source tree, in ../shared/compat/RELEASE. Without them the test is skipped.
+They lie beside the source tree, in ../shared/compat/RELEASE. Without them the test is skipped. With `checks` it runs
+the check.py that each release has there, in place of its own cases.
 """
 import contextlib
 import difflib
@@ -354,6 +355,9 @@ def format_6_passes_its_own_check():
 if not FORMAT_2.exists():
     print("1..0 # SKIP there is no ../shared/compat")
     sys.exit(0)
+if sys.argv[2:] == ["checks"]:
+    tap.run(format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
+            format_6_passes_its_own_check)
 with Server(PROGRAM) as fresh:
     NEW_BUILTINS = builtins(fresh.connect())
 tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("killed"),
@@ -363,6 +367,4 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
         in_an_upgraded_directory_only_log_format_selects_postgresqls,
         an_upgrade_makes_checks_depend_on_their_columns,
-        an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions,
-        format_3_passes_its_own_check, format_4_passes_its_own_check, format_5_passes_its_own_check,
-        format_6_passes_its_own_check)
+        an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions)

@@ -56,6 +56,13 @@ def the_parts_have_each_test_of_their_suites_once():
     assert with_chosen_names(tests, ["--verbose", "t8"]) == ["--verbose", "t8"]
 
 
+def each_test_has_one_length():
+    names = ["base/test_arena", "sql/random_json", "sql/matrix"]
+    tests = [{"name": name, "suite": []} for name in names]
+    chosen = [with_chosen_names(tests, [flag]) for flag in ("--short", "--long", "--longest")]
+    assert chosen == [[name] for name in names], chosen
+
+
 def writes_the_plain_line():
     assert summary(3, 0, 0) == "3 passed, 0 failed"
     assert summary(3, 1, 2) == "3 passed, 1 failed, 2 skipped"
@@ -70,5 +77,6 @@ tap.run(
     names_the_failed_cases,
     finds_the_skips_that_are_not_listed,
     the_parts_have_each_test_of_their_suites_once,
+    each_test_has_one_length,
     writes_the_plain_line,
 )
