@@ -112,5 +112,25 @@ def temp_file_limit_bounds_a_session():
         assert sqlstate(lambda: other.query(checks)) == "23503"
 
 
-tap.run(clients_cannot_take_the_last_descriptor, max_files_per_process_bounds_open_temporary_files,
-        temp_file_limit_bounds_a_session)
+def a_session_does_not_run_without_its_time_zone():
+    noon = "select '2012-06-01 12:00'::timestamptz"
+    with server.Server(PROGRAM) as s:
+        s.connect().query("alter role postgres set timezone = 'Asia/Tokyo'")
+        s.stop()
+        s.launch()  # start would log in, and so load the zone
+        wait_until(lambda: s.log().count("ready to accept") == 2, "the start")
+        usual = resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE)
+        taken = {int(name) for name in os.listdir(f"/proc/{s.process.pid}/fd")}
+        free = sorted(set(range(max(taken) + 10)) - taken)
+        resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE, (free[2], usual[1]))
+        try:
+            answer = value(s.connect(), noon)
+        except PgError as error:
+            answer = str(error)
+        resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE, usual)
+        assert "could not read a time zone" in answer, answer
+        assert value(s.connect(), noon) == "2012-06-01 12:00:00+09"
+
+
+tap.run(a_session_does_not_run_without_its_time_zone, clients_cannot_take_the_last_descriptor,
+        max_files_per_process_bounds_open_temporary_files, temp_file_limit_bounds_a_session)

@@ -283,5 +283,12 @@ def the_log_as_json():
         assert any("new file" in str(line) for line in new), new
 
 
+def an_unknown_time_zone_is_warned_of():
+    with server.Server(PROGRAM, "--set", "timezone=Europe/Berln") as s:
+        assert 'TimeZone "Europe/Berln" names no time zone' in s.log()
+    with server.Server(PROGRAM, "--set", "timezone=Europe/Berlin") as s:
+        assert not s.has_warned()
+
+
 tap.run(the_later_source_counts, the_host_rules_are_shown, binary_cursors_give_binary_rows, sockets_are_kept_alive, passwords_stay_secret, a_password_ends_trust, a_password_from_the_start, a_first_start_that_was_cut_off, the_log_tells,
-        the_log_as_json)
+        the_log_as_json, an_unknown_time_zone_is_warned_of)

@@ -152,8 +152,10 @@ static const char *text_of(ServerSettings *s, SettingId id)
 static const TimeZone *read_zone(LogOutput *out, const char *name, TimeZone *room)
 {
     const TimeZone *zone = NULL;
-    if (tz_find(out->zones, str_from(name), NULL, room, &zone) != ST_OK || zone == NULL) {
-        log_line(out->log, LOG_WARNING, "log_timezone \"%s\" names no time zone, so the log is in UTC", name);
+    const Status st = tz_find(out->zones, str_from(name), NULL, room, &zone);
+    if (st != ST_OK || zone == NULL) {
+        log_line(out->log, LOG_WARNING, "log_timezone \"%s\" %s, so the log is in UTC", name,
+                 st != ST_OK ? "could not be read" : "names no time zone");
         return NULL;
     }
     return zone;

@@ -294,13 +294,13 @@ static int64_t offset_minutes(Engine *e, int64_t utc_minute)
     const char *abbreviation = NULL;
     bool is_dst = false;
     TimeZone room;
-    Error ignored;
-    err_clear(&ignored);
-    const Status st = tz_find(e->zones, server_setting(e->settings, SETTING_cron_timezone).s, &ignored, &room, &zone);
-    if (st != ST_OK) {
-        log_line(e->log, LOG_WARNING, "cron.timezone names no time zone, so schedules are in UTC");
+    const Status st = tz_find(e->zones, server_setting(e->settings, SETTING_cron_timezone).s, NULL, &room, &zone);
+    if (st != ST_OK || zone == NULL) {
+        log_line(e->log, LOG_WARNING, "cron.timezone %s, so schedules are in UTC",
+                 st != ST_OK ? "could not be read" : "names no time zone");
+        return 0;
     }
-    return st == ST_OK && zone != NULL ? tz_offset_at(zone, utc_minute * 60, &is_dst, &abbreviation) / 60 : 0;
+    return tz_offset_at(zone, utc_minute * 60, &is_dst, &abbreviation) / 60;
 }
 
 /* Is one of the minutes behind `after`, up to `last`, in the schedule? */

@@ -150,6 +150,18 @@ static void apply_settings(Engine *e)
                           memory_order_relaxed); /* relaxed: shown, no more */
 }
 
+/* It is no error, because earlier releases started with such a value. */
+static void warn_of_unknown_zone(Engine *e)
+{
+    const Str name = server_setting(e->settings, SETTING_TimeZone).s;
+    const TimeZone *zone = NULL;
+    TimeZone room;
+    if (tz_find(e->zones, name, NULL, &room, &zone) == ST_OK && zone == NULL) {
+        log_line(e->log, LOG_WARNING, "TimeZone \"%.*s\" names no time zone, so it has no effect", (int)name.len,
+                 name.p);
+    }
+}
+
 void engine_reload(Engine *e)
 {
     Error err;
@@ -158,6 +170,7 @@ void engine_reload(Engine *e)
     Status st = read_conf(e, true, &err);
     if (st == ST_OK) {
         engine_configure_log(e);
+        warn_of_unknown_zone(e);
         governor_reload(e->governor);
         archiving_reload(e);
         follow_max_connections(e);
@@ -693,6 +706,7 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     TRY(open_data(cx, e, o, is_complete));
     engine_configure_log(e);
+    warn_of_unknown_zone(e);
     return start_services(cx, e, o);
 }
 

@@ -136,22 +136,26 @@ static void copy_cut(char *to, size_t size, Str text)
     to[len] = '\0';
 }
 
+/* A zone that no SET has checked, such as a role's default, may be read from its file here. */
+static Status zone_from_settings(Session *s, Error *err)
+{
+    const TimeZone *zone = NULL;
+    TimeZone room;
+    TRY(tz_find(s->engine->zones, setting_str(s->settings, SETTING_TimeZone), err, &room, &zone));
+    if (zone != NULL && (s->facts.timezone == NULL || strcmp(tz_name(zone), tz_name(s->facts.timezone)) != 0)) {
+        s->own->config.timezone = *zone;
+        s->facts.timezone = &s->own->config.timezone;
+    }
+    return ST_OK;
+}
+
 void facts_from_settings(Session *s)
 {
     SessionPrivate *own = s->own;
     SessionConfig *c = &own->config;
     const SessionSettings *v = s->settings;
     SessionFacts *f = &s->facts;
-    const TimeZone *zone = NULL;
-    Error ignored;
-    err_clear(&ignored);
-    TimeZone room;
-    const bool found = tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &room, &zone) == ST_OK &&
-                       zone != NULL; /* SET has checked it */
-    if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
-        c->timezone = *zone;
-        f->timezone = &c->timezone;
-    }
+    c->lacks_timezone = zone_from_settings(s, NULL) != ST_OK;
     client_encoding_from_settings(s);
     date_style(setting_str(v, SETTING_DateStyle), f);
     f->interval_style =
@@ -478,6 +482,10 @@ Status session_prepare(Session *s)
     if (LIKELY(!own->names.are_old &&
                own->names.definitions == atomic_load_explicit(&s->engine->definitions, memory_order_relaxed))) {
         return ST_OK; /* relaxed: one committed this very moment may as well count as later */
+    }
+    if (own->config.lacks_timezone) { /* names.are_old stays set until this has succeeded */
+        TRY(zone_from_settings(s, &s->error));
+        facts_from_settings(s);
     }
     if (!own->names.are_old && own->names.generation == session_generation(s) && session_owns_database(s)) {
         own->names.definitions = own->reads.definitions;

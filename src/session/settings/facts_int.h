@@ -24,8 +24,9 @@ typedef struct ClientEncoding {
 
 /* The settings that most statements need, as facts_from_settings has read them. */
 typedef struct SessionConfig {
-    uint64_t serial;   /* settings_serial then */
-    TimeZone timezone; /* s->facts.timezone points here */
+    uint64_t serial;     /* settings_serial then */
+    TimeZone timezone;   /* s->facts.timezone points here */
+    bool lacks_timezone; /* It could not be read. session_prepare tries again, so no statement runs in another zone. */
     ClientEncoding client;
     int64_t statement_timeout_us, lock_timeout_us, transaction_timeout_us;
     Isolation default_isolation;

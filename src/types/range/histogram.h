@@ -38,7 +38,6 @@ typedef enum RangeRelation {
 /*
  * Estimates which part of the values of a column of `type` that are not NULL lie so to `value`, a physical value of
  * `value_type`. That is a range, a multirange or a bound. Returns a negative number if the histograms cannot tell.
- * cx->arena is scratch.
  */
 double range_histograms_estimate(const RangeHistograms *h, Oid type, RangeRelation relation, Oid value_type,
                                  const void *value);
