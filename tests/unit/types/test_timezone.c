@@ -134,10 +134,8 @@ static void every_abbreviation_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(utc_and_rules_need_no_directory),
-        cmocka_unit_test(rules_take_no_memory),
-        cmocka_unit_test(refused_memory_is_no_unknown_zone),
-        cmocka_unit_test(a_lack_of_descriptors_is_no_unknown_zone),
+        cmocka_unit_test(utc_and_rules_need_no_directory),   cmocka_unit_test(rules_take_no_memory),
+        cmocka_unit_test(refused_memory_is_no_unknown_zone), cmocka_unit_test(a_lack_of_descriptors_is_no_unknown_zone),
         cmocka_unit_test(every_abbreviation_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
