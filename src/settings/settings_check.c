@@ -1,8 +1,12 @@
 /*
  * settings/settings_check.c: STRING parameters whose text has a meaning that is checked, or a form of its own when kept.
  *
- * Time zones are checked by who sets them: that takes the engine's cache of zones (set.c).
+ * Whether a time zone exists is checked by who sets it: that takes the engine's cache of zones (set.c).
  */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "audit/record.h"
 #include "base/text/encoding_name.h"
 #include "base/text/schedule.h"
@@ -84,6 +88,46 @@ static Status check_date_style(const SettingDef *d, Str *io, StrBuf *canonical, 
                                                                                   : order;
     strbuf_reset(canonical);
     strbuf_printf(canonical, "%s, %s", ds.style != NULL ? ds.style : style, new_order);
+    *io = strbuf_str(canonical);
+    return canonical->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+}
+
+/* ---- TimeZone ---- */
+
+Str setting_zone_name(Str text, char room[SETTING_TEXT_BYTES])
+{
+    enum { WEEK_HOURS = 168 };
+    if (text.len == 0) {
+        return text;
+    }
+    char *end = NULL;
+    (void)snprintf(room, SETTING_TEXT_BYTES, "%.*s", (int)text.len, text.p);
+    const double hours = strtod(room, &end);
+    if (*end != '\0' || !isfinite(hours) || fabs(hours) >= WEEK_HOURS) {
+        return text;
+    }
+    const int32_t east_s = (int32_t)lrint(hours * 3600), s = abs(east_s);
+    char digits[24];
+    int n = snprintf(digits, sizeof digits, "%02d", s / 3600);
+    if (s % 3600 != 0) {
+        n += snprintf(digits + n, sizeof digits - (size_t)n, ":%02d", s / 60 % 60);
+    }
+    if (s % 60 != 0) {
+        (void)snprintf(digits + n, sizeof digits - (size_t)n, ":%02d", s % 60);
+    }
+    (void)snprintf(room, SETTING_TEXT_BYTES, "<%c%s>%c%s", east_s < 0 ? '-' : '+', digits, east_s < 0 ? '+' : '-',
+                   digits);
+    return str_from(room);
+}
+
+static Status name_time_zone(Str *io, StrBuf *canonical, Error *err)
+{
+    char room[SETTING_TEXT_BYTES];
+    if (setting_zone_name(*io, room).p != room) {
+        return ST_OK;
+    }
+    strbuf_reset(canonical);
+    strbuf_puts(canonical, room);
     *io = strbuf_str(canonical);
     return canonical->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
@@ -259,6 +303,7 @@ Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
     case SETTING_s3_storage_class: return check_storage_class(d, *io_text, err);
     case SETTING_audit: return check_audit(d, *io_text, err);
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
+    case SETTING_TimeZone: return name_time_zone(io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);
     case SETTING_firewall_allow:
     case SETTING_firewall_deny:

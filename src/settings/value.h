@@ -25,6 +25,11 @@ SettingId setting_find(Str name);
 Status setting_invalid(const SettingDef *d, Str text, Error *err);
 /* Checks of single STRING parameters (settings_check.c); *io_text becomes what is kept. */
 STATUS setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err);
+/*
+ * A TimeZone that is a number means hours east of UTC, which is the opposite of POSIX's sign. Returns the name of that
+ * zone, written into `room`: "3" gives "<+03>-03". Any other text is returned as it is.
+ */
+Str setting_zone_name(Str text, char room[SETTING_TEXT_BYTES]);
 /* 0A000 for a value that means what the server cannot do. The second is the part that limited.def lists. */
 STATUS setting_supported(const SettingDef *d, Str text, const SettingValue *value, Error *err);
 STATUS setting_within_limits(const SettingDef *d, Str text, const SettingValue *value, Error *err);

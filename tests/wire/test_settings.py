@@ -290,5 +290,27 @@ def an_unknown_time_zone_is_warned_of():
         assert not s.has_warned()
 
 
+def a_number_as_time_zone_means_hours_east_in_every_source():
+    def expect_zone(connection, name, noon):
+        shown = raw_value(connection, "SHOW TimeZone"), raw_value(connection, "SELECT timestamptz '2020-01-01 12:00Z'")
+        assert shown == (name, b"2020-01-01 " + noon), shown
+
+    with server.Server(PROGRAM, "--set", "timezone=2") as s:
+        expect_zone(s.connect(), b"<+02>-02", b"14:00:00+02")
+        expect_zone(s.connect(TimeZone="-5"), b"<-05>+05", b"07:00:00-05")
+        expect_zone(s.connect(TimeZone="+02:00"), b"+02:00", b"10:00:00-02")  # no number, so it has POSIX's sign
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        with pathlib.Path(s.data, "rustdb.conf").open("a", encoding="utf-8") as file:
+            print("timezone = 5.5", file=file)
+        c.query("SELECT pg_reload_conf()")
+        wait_until(lambda: raw_value(c, "SHOW TimeZone") != b"UTC", "the reload")
+        expect_zone(c, b"<+05:30>-05:30", b"17:30:00+05:30")
+        c.query("SET TimeZone = -3")
+        expect_zone(c, b"<-03>+03", b"09:00:00-03")
+        c.query("RESET TimeZone")
+        expect_zone(c, b"<+05:30>-05:30", b"17:30:00+05:30")
+
+
 tap.run(the_later_source_counts, the_host_rules_are_shown, binary_cursors_give_binary_rows, sockets_are_kept_alive, passwords_stay_secret, a_password_ends_trust, a_password_from_the_start, a_first_start_that_was_cut_off, the_log_tells,
-        the_log_as_json, an_unknown_time_zone_is_warned_of)
+        the_log_as_json, an_unknown_time_zone_is_warned_of, a_number_as_time_zone_means_hours_east_in_every_source)

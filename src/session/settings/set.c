@@ -4,9 +4,7 @@
  * Most parameters are the business of settings.c. Those of the transaction are the block's, and for time zones and roles it
  * takes an engine to say whether a value is one.
  */
-#include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/minmax.h"
 #include "catalog/objects/search.h"
@@ -23,33 +21,12 @@
 
 /* ---- time zones ---- */
 
-/* A fixed offset as PostgreSQL names it: hours east 3 -> "<+03>-03". */
-static void offset_name(int32_t east_s, char buf[CANONICAL_BYTES])
-{
-    char digits[24];
-    int32_t s = east_s < 0 ? -east_s : east_s;
-    int n = snprintf(digits, sizeof digits, "%02d", s / 3600);
-    if (s % 3600 != 0) {
-        n += snprintf(digits + n, sizeof digits - (size_t)n, ":%02d", s / 60 % 60);
-    }
-    if (s % 60 != 0) {
-        (void)snprintf(digits + n, sizeof digits - (size_t)n, ":%02d", s % 60);
-    }
-    (void)snprintf(buf, CANONICAL_BYTES, "<%c%s>%c%s", east_s < 0 ? '-' : '+', digits, east_s < 0 ? '+' : '-', digits);
-}
-
 static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
 {
     const TimeZone *zone = NULL;
-    char text[CANONICAL_BYTES], *end;
-    (void)snprintf(text, sizeof text, "%.*s", (int)io->len, io->p);
-    double hours = strtod(text, &end);
-    if (end != text && *end == '\0' && isfinite(hours) && fabs(hours) < 168) {
-        offset_name((int32_t)lrint(hours * 3600), buf);
-        *io = str_from(buf);
-    }
+    char name[SETTING_TEXT_BYTES];
     TimeZone room;
-    TRY(tz_find(s->engine->zones, *io, &s->error, &room, &zone));
+    TRY(tz_find(s->engine->zones, setting_zone_name(*io, name), &s->error, &room, &zone));
     if (zone == NULL) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"TimeZone\": \"%.*s\"",
                        (int)io->len, io->p);
