@@ -40,7 +40,8 @@ static bool take(DateStyle *ds, Str w, bool *out_known)
     } words[] = {{"ISO", "ISO", NULL},       {"SQL", "SQL", NULL},      {"Postgres", "Postgres", NULL},
                  {"German", "German", NULL}, {"YMD", NULL, "YMD"},      {"DMY", NULL, "DMY"},
                  {"Euro", NULL, "DMY"},      {"European", NULL, "DMY"}, {"MDY", NULL, "MDY"},
-                 {"US", NULL, "MDY"},        {"NonEuro", NULL, "MDY"},  {"NonEuropean", NULL, "MDY"}};
+                 {"US", NULL, "MDY"},        {"NonEuro", NULL, "MDY"},  {"NonEuropean", NULL, "MDY"},
+                 {"PostgreSQL", "Postgres", NULL}};
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
         if (word(w, words[i].word)) {
             *out_known = true;

@@ -15,7 +15,7 @@ import tempfile
 
 import server
 import tap
-from answers import raw_value, wait_until
+from answers import fails, raw_value, wait_until
 from pgwire import PgError
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -283,18 +283,24 @@ def the_log_as_json():
         assert any("new file" in str(line) for line in new), new
 
 
+def expect_zone(connection, name, noon):
+    shown = raw_value(connection, "SHOW TimeZone"), raw_value(connection, "SELECT timestamptz '2020-01-01 12:00Z'")
+    assert shown == (name, b"2020-01-01 " + noon), shown
+
+
 def an_unknown_time_zone_is_warned_of():
     with server.Server(PROGRAM, "--set", "timezone=Europe/Berln") as s:
         assert 'TimeZone "Europe/Berln" names no time zone' in s.log()
+        c = s.connect()
+        c.query("BEGIN; SET LOCAL TimeZone = 'America/New_York'")
+        expect_zone(c, b"America/New_York", b"07:00:00-05")
+        c.query("COMMIT")
+        expect_zone(c, b"Europe/Berln", b"12:00:00+00")
     with server.Server(PROGRAM, "--set", "timezone=Europe/Berlin") as s:
         assert not s.has_warned()
 
 
 def a_number_as_time_zone_means_hours_east_in_every_source():
-    def expect_zone(connection, name, noon):
-        shown = raw_value(connection, "SHOW TimeZone"), raw_value(connection, "SELECT timestamptz '2020-01-01 12:00Z'")
-        assert shown == (name, b"2020-01-01 " + noon), shown
-
     with server.Server(PROGRAM, "--set", "timezone=2") as s:
         expect_zone(s.connect(), b"<+02>-02", b"14:00:00+02")
         expect_zone(s.connect(TimeZone="-5"), b"<-05>+05", b"07:00:00-05")
@@ -312,5 +318,30 @@ def a_number_as_time_zone_means_hours_east_in_every_source():
         expect_zone(c, b"<+05:30>-05:30", b"17:30:00+05:30")
 
 
+def a_time_zone_may_be_an_interval_as_postgresql_dumps_it():
+    with server.Server(PROGRAM) as s:
+        expect_zone(s.connect(TimeZone="interval '-90 minutes'"), b"<-01:30>+01:30", b"10:30:00-01:30")
+        c = s.connect()
+        c.query("""ALTER ROLE postgres SET "TimeZone" TO 'INTERVAL ''02:00:00'''""")
+        expect_zone(s.connect(), b"<+02>-02", b"14:00:00+02")
+        fails(c, "SET TimeZone = $$interval '1 day'$$", "22023")
+        fails(c, "SET TimeZone = $$interval ''$$", "22007")
+
+
+def lists_take_several_arguments():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements, auto_explain")
+        c.query("ALTER SYSTEM SET listen_addresses = '127.0.0.1', 'localhost'")
+        c.query("ALTER SYSTEM SET log_destination = stderr, csvlog")
+        written = pathlib.Path(s.data, "rustdb.auto.conf").read_text(encoding="utf-8")
+        for value in "pg_stat_statements, auto_explain", "127.0.0.1, localhost", "stderr, csvlog":
+            assert f"'{value}'" in written, written
+        c.query("SET DateStyle = PostgreSQL, DMY")
+        assert raw_value(c, "SHOW DateStyle") == b"Postgres, DMY"
+        fails(c, "SET work_mem = 1024, 2048", "22023")
+
+
 tap.run(the_later_source_counts, the_host_rules_are_shown, binary_cursors_give_binary_rows, sockets_are_kept_alive, passwords_stay_secret, a_password_ends_trust, a_password_from_the_start, a_first_start_that_was_cut_off, the_log_tells,
-        the_log_as_json, an_unknown_time_zone_is_warned_of, a_number_as_time_zone_means_hours_east_in_every_source)
+        the_log_as_json, an_unknown_time_zone_is_warned_of, a_number_as_time_zone_means_hours_east_in_every_source,
+        a_time_zone_may_be_an_interval_as_postgresql_dumps_it, lists_take_several_arguments)

@@ -157,7 +157,7 @@ static void warn_of_unknown_zone(Engine *e)
     const TimeZone *zone = NULL;
     TimeZone room;
     if (tz_find(e->zones, name, NULL, &room, &zone) == ST_OK && zone == NULL) {
-        log_line(e->log, LOG_WARNING, "TimeZone \"%.*s\" names no time zone, so it has no effect", (int)name.len,
+        log_line(e->log, LOG_WARNING, "TimeZone \"%.*s\" names no time zone, so sessions use UTC", (int)name.len,
                  name.p);
     }
 }

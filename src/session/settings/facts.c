@@ -142,7 +142,9 @@ static Status zone_from_settings(Session *s, Error *err)
     const TimeZone *zone = NULL;
     TimeZone room;
     TRY(tz_find(s->engine->zones, setting_str(s->settings, SETTING_TimeZone), err, &room, &zone));
-    if (zone != NULL && (s->facts.timezone == NULL || strcmp(tz_name(zone), tz_name(s->facts.timezone)) != 0)) {
+    if (zone == NULL) { /* the server's value may name no zone; the zone of an earlier SET must not stay then */
+        s->facts.timezone = session_facts_default.timezone;
+    } else if (s->facts.timezone == NULL || strcmp(tz_name(zone), tz_name(s->facts.timezone)) != 0) {
         s->own->config.timezone = *zone;
         s->facts.timezone = &s->own->config.timezone;
     }

@@ -21,12 +21,49 @@
 
 /* ---- time zones ---- */
 
+/* Reads an interval, and returns it as the text of a number of hours. */
+static Status interval_hours(Session *s, const ValueType *type, Str text, char room[SETTING_TEXT_BYTES], Str *out)
+{
+    uint64_t value[2] VALUE_ALIGNED;
+    Interval v;
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    TRY(type_in(&fx, type, text, s->cx.arena, value));
+    memcpy(&v, value, sizeof v);
+    if (v.months != 0 || v.days != 0) {
+        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "cannot specify %s in time zone interval",
+                       v.months != 0 ? "months" : "days");
+    }
+    (void)snprintf(room, SETTING_TEXT_BYTES, "%.17g", (double)v.time_us / 3600e6);
+    *out = str_from(room);
+    return ST_OK;
+}
+
+/* PostgreSQL stores and dumps SET TIME ZONE INTERVAL as the text INTERVAL '02:00:00'. Returns what is in its quotes. */
+static bool is_quoted_interval(Str text, Str *out_interval)
+{
+    const Str keyword = STR_LIT("interval");
+    if (text.len < keyword.len || !str_eq_ascii_nocase((Str){text.p, keyword.len}, keyword)) {
+        return false;
+    }
+    const Str quoted = str_trim((Str){text.p + keyword.len, text.len - keyword.len});
+    if (quoted.len < 2 || quoted.p[0] != '\'' || quoted.p[quoted.len - 1] != '\'') {
+        return false;
+    }
+    *out_interval = (Str){quoted.p + 1, quoted.len - 2};
+    return true;
+}
+
 static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
 {
+    char hours[SETTING_TEXT_BYTES], name[SETTING_TEXT_BYTES];
+    Str text = *io, interval;
+    if (is_quoted_interval(text, &interval)) {
+        const ValueType type = value_type_of(OID_INTERVAL);
+        TRY(interval_hours(s, &type, interval, hours, &text));
+    }
     const TimeZone *zone = NULL;
-    char name[SETTING_TEXT_BYTES];
     TimeZone room;
-    TRY(tz_find(s->engine->zones, setting_zone_name(*io, name), &s->error, &room, &zone));
+    TRY(tz_find(s->engine->zones, setting_zone_name(text, name), &s->error, &room, &zone));
     if (zone == NULL) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"TimeZone\": \"%.*s\"",
                        (int)io->len, io->p);
@@ -289,19 +326,28 @@ static Status interval_type(Session *s, const AstTypeName *name, ValueType *out)
 /* INTERVAL '+01:00' HOUR TO MINUTE: the offset in hours. */
 static Status put_interval(Session *s, const AstTypeCast *cast, StrBuf *out)
 {
-    uint64_t room[2] VALUE_ALIGNED;
-    Interval v;
-    ValueType t;
-    TRY(interval_type(s, cast->type, &t));
-    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
-    TRY(type_in(&fx, &t, AST_CAST(cast->arg, Const, CONST)->text, s->cx.arena, room));
-    memcpy(&v, room, sizeof v);
-    if (v.months != 0 || v.days != 0) {
-        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "cannot specify %s in time zone interval",
-                       v.months != 0 ? "months" : "days");
-    }
-    strbuf_printf(out, "%.17g", (double)v.time_us / 3600e6);
+    char room[SETTING_TEXT_BYTES];
+    ValueType type;
+    Str hours = {0};
+    TRY(interval_type(s, cast->type, &type));
+    TRY(interval_hours(s, &type, AST_CAST(cast->arg, Const, CONST)->text, room, &hours));
+    strbuf_append(out, hours.p, hours.len);
     return ST_OK;
+}
+
+/* The parameters that take several arguments, beside those whose items are quoted as identifiers. */
+static bool is_plain_list(SettingId id)
+{
+    switch (id) {
+    case SETTING_DateStyle:
+    case SETTING_listen_addresses:
+    case SETTING_log_destination:
+    case SETTING_restrict_nonsystem_relation_kind:
+    case SETTING_shared_preload_libraries:
+    case SETTING_synchronous_standby_names:
+    case SETTING_unix_socket_directories: return true;
+    default: return false;
+    }
 }
 
 Status set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out)
@@ -309,8 +355,7 @@ Status set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out)
     SettingId id = setting_find(stmt->name);
     bool quoted = id == SETTING_search_path || id == SETTING_temp_tablespaces ||
                   id == SETTING_session_preload_libraries || id == SETTING_local_preload_libraries;
-    bool is_list = quoted || id == SETTING_DateStyle;
-    if (stmt->args.count > 1 && !is_list) {
+    if (stmt->args.count > 1 && !quoted && !is_plain_list(id)) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "SET %.*s takes only one argument", (int)stmt->name.len,
                        stmt->name.p);
     }
