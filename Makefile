@@ -73,10 +73,10 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 O0_SETUP := -Doptimization=0 -Dc_args=-g1 $(FAST_LINK)
 
 # The commits of the releases from which a running cluster is upgraded, newest first.
-RELEASES := d39cd759 ba6d4697 3061e359 2bcce3b2
+RELEASES := 9611c84cf d39cd759 ba6d4697 3061e359 2bcce3b2
 LAST_RELEASE := $(firstword $(RELEASES))
 # A commit in which clang-tidy has passed all files, with the present .clang-tidy.
-LINTED_AT := 20a727938
+LINTED_AT := 9611c84cf
 # $(call build_release,COMMIT,DIR,SETUP). The script caches whole builds.
 build_release = CCACHE_DISABLE=1 JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/build_release.sh $(1) $(2) -Ddebug=false -Dc_args=-w $(3)
 OLD_NODE_SETUP := -Doptimization=0 -Dslow_checks=enabled $(FAST_LINK)

@@ -23,8 +23,9 @@ from server import Server
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(sys.argv[1])
-FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6 = (
-    ROOT.parent / "shared/compat" / name for name in ("a8aeede", "2bcce3b2", "3061e359", "ba6d4697", "d39cd759"))
+FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7 = (
+    ROOT.parent / "shared/compat" / name
+    for name in ("a8aeede", "2bcce3b2", "3061e359", "ba6d4697", "d39cd759", "9611c84cf"))
 STORED_PEERS = [f"127.0.0.1:{port}" for port in (26971, 26972, 26973)]
 
 # What a dump has that only RustDB knows, and that whoever moves to PostgreSQL takes out.

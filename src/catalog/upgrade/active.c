@@ -15,8 +15,9 @@ static const struct {
     int format;
     Oid first, last;
 } builtin_ranges[] = {{4, 16000, 16383}, {5, 16010, 16079}, {5, 16163, 16199}, {6, 16270, 16299},
-                      {6, 16310, 16349}, {7, 16244, 16259}, {7, 15800, 15899}, {7, 15910, 15989}};
-STATIC_ASSERT(CATALOG_FORMAT == 7, "a new format needs a range");
+                      {6, 16310, 16349}, {7, 16244, 16259}, {7, 15800, 15899}, {7, 15910, 15989},
+                      {8, 15220, 15299}};
+STATIC_ASSERT(CATALOG_FORMAT == 8, "a new format needs a range");
 
 int catalog_format_of_builtin(Oid oid)
 {

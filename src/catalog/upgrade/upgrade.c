@@ -134,6 +134,7 @@ static const Step steps[] = {
     {5, "rules and routine bodies are stored bound", NULL, set_frozen_xids},
     {6, "defaults of the earlier release, exact dependencies", NULL, NULL},
     {7, "character classes of new databases", NULL, complete_checks},
+    {8, "collations inside rows, arrays and jsonb", NULL, NULL},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 

@@ -8,7 +8,7 @@
 #include "catalog/catalog.h"
 
 /* The newest format that this program writes, and the oldest that it opens. One number covers all files of a directory. */
-enum { CATALOG_FORMAT = 7, CATALOG_FORMAT_OLDEST = 2 };
+enum { CATALOG_FORMAT = 8, CATALOG_FORMAT_OLDEST = 2 };
 /* The oldest format that this program can keep to, and so the oldest of a cluster that it can be a node of. */
 enum { CATALOG_FORMAT_OLDEST_ACTIVE = 3 };
 

@@ -18,6 +18,7 @@ static const struct Versions {
     [5 - CATALOG_FORMAT_OLDEST_ACTIVE] = {.log = 2, .store = 2, .fragments = 1, .links = 1},
     [6 - CATALOG_FORMAT_OLDEST_ACTIVE] = {.log = 2, .store = 2, .fragments = 1, .links = 1},
     [7 - CATALOG_FORMAT_OLDEST_ACTIVE] = {.log = 2, .store = 2, .fragments = 1, .links = 1},
+    [8 - CATALOG_FORMAT_OLDEST_ACTIVE] = {.log = 2, .store = 2, .fragments = 1, .links = 1},
 };
 STATIC_ASSERT(ARRAY_LEN(versions) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST_ACTIVE + 1, "one row for each format");
 
