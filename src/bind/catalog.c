@@ -1,6 +1,7 @@
 /*
  * bind/catalog.c: BindCatalog over a view of the real catalog.
  */
+#include "base/try.h"
 #include "bind/bind.h"
 #include "catalog/find_rows.h"
 #include "catalog/objects/collation.h"
