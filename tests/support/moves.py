@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import json
+import pathlib
 import subprocess
 import sys
 import time
@@ -13,6 +14,10 @@ from answers import cells
 PROGRAM = sys.argv[1]
 numbers = itertools.count()
 ours = server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms", "--set", "log_statement=ddl")
+RULES = pathlib.Path(ours.folder, "rules.conf")  # PostgreSQL logs in as another user of the operating system
+TRUST = "local all all trust\nhost all all 127.0.0.1/32 trust\n"
+RULES.write_text(TRUST, encoding="utf-8")
+ours.options += ("--set", f"hba_file={RULES}")
 
 
 def migrate(*arguments, ok=True):
@@ -81,3 +86,23 @@ def interrupt(x, step, rng, victim, activity=None, options=()):
             ours.kill()
             ours.start()
         command.kill()
+
+
+class Direction:
+    """A move that has been started, or one whose way back is open."""
+
+    def __init__(self, sql, is_back):
+        self.move = Move(sql)
+        self.run, self.is_back = self.move.run, is_back
+        self.run("start")
+        if is_back:
+            self.run("finish", "--way-back")
+        self.sender, self.receiver = (self.move.here(), self.move.there)[::1 if is_back else -1]
+        self.last_step = "back" if is_back else "finish"
+
+    def start(self, *options, ok=True):
+        return self.run("start", "--wait", "300", *options, ok=ok)
+
+
+def both_directions(sql):
+    return (Direction(sql, is_back) for is_back in (False, True))

@@ -180,7 +180,8 @@ if has_console
 endif
 
 foreach name : ['test_subscriber', 'test_worker_settings', 'test_migrate', 'test_migrate_guarantees',
-                'test_migrate_deployments', 'test_stored_definitions', 'test_repeated_operands', 'test_spatial_features']
+                'test_migrate_deployments', 'test_migrate_losses',
+                'test_stored_definitions', 'test_repeated_operands', 'test_spatial_features']
   test('wire/' + name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
 endforeach
 foreach name : ['test_amcheck', 'test_connection_strings', 'test_hosted_schemas', 'test_replay', 'test_replay_postgres',

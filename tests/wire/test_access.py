@@ -160,18 +160,18 @@ def system_user_tells_the_method():
 
 
 def an_old_pg_dumpall_drops_no_option_of_a_membership():
-    def dump():
+    def dump(**variables):
         command = ["pg_dumpall", "--roles-only", "-w", "-h", "127.0.0.1", "-p", str(server.port), "-U", "postgres"]
-        return subprocess.run(command, capture_output=True, text=True, check=False)
+        return subprocess.run(command, env=os.environ | variables, capture_output=True, text=True, check=False)
 
     server.configure("host all all all trust")
     server.sql("create role dan; grant team to dan with inherit true, set true")
     assert "GRANT team TO dan" in dump().stdout
     for options, lost in ("set false", "SET"), ("set true, inherit false", "INHERIT"):
         server.sql(f"grant team to dan with {options}")
-        done = dump()
-        assert done.returncode != 0 and "GRANT team" not in done.stdout, done
-        assert f'would lose the option {lost} of the membership of "dan" in "team"' in done.stderr, done
+        for done in dump(), dump(PGAPPNAME="nightly"):
+            assert done.returncode != 0 and "GRANT team" not in done.stdout, done
+            assert f'would lose the option {lost} of the membership of "dan" in "team"' in done.stderr, done
         assert server.sql("select count(*) from pg_auth_members where member = 'dan'::regrole") == [["1"]]
     server.sql("alter role dan noinherit")
     assert dump().returncode == 0

@@ -18,6 +18,7 @@ import threading
 
 import manual
 import oracle
+import server
 import tap
 from answers import cells, value, wait_until
 from moves import PROGRAM, Move, dump, facts, findings, interrupt, migrate, ours
@@ -147,9 +148,8 @@ def changed_definitions_are_named():
     assert "missing replicated column" in x.run("verify", ok=False)[-1]["error"]
     assert {"TABLE public.t", "VIEW public.v", "INDEX public.i"} < set(findings(x.run("status", ok=False)))
     x.here().query(ddl.replace("drop view v;", ""))
-    events = x.run("finish", "--accept-ddl", ok=False)
+    events = x.run("finish", ok=False)
     assert findings(events) == {"VIEW public.v": "it is only in the target"}
-    assert "OPTION --accept-ddl" in findings(events, "warning")
     assert "VIEW public.v" in findings(x.run("finish", "--accept", "VIEW public.v"), "warning")
     assert x.is_equal("table t") and x.traces() == []
 
@@ -202,7 +202,7 @@ def a_finish_that_is_run_again_sees_what_has_changed():
     assert "TABLE public.u" in findings(x.run("finish", "--way-back", ok=False), "warning")
     here = x.here()
     x.there.query("create table new (a int)")
-    x.run("finish", "--way-back", "--accept-ddl")
+    x.run("finish", "--way-back")
     here.query("insert into new values (1)")
     wait_until(lambda: x.is_equal("table new"), "the new table has gone back")
     assert cells(x.there, "select from pg_stat_statements where query ~ 'back-sesame'") == []
@@ -261,7 +261,10 @@ def no_trigger_fires_twice():
         alter table t enable always trigger note; alter table u enable replica trigger note""")
     x.run("start")
     x.there.query("insert into t values (1); insert into u values (2)")
-    assert {"TRIGGER public.t1 note", "TABLE public.log"} < set(findings(x.run("finish", "--way-back"), "warning"))
+    firings = set(findings(x.run("finish", "--way-back", ok=False)))
+    assert firings == {f"FIRING of TRIGGER public.{t} note" for t in ("t", "t1", "u")}
+    events = x.run("finish", "--way-back", *(f"--accept={name}" for name in firings))
+    assert firings | {"TABLE public.log"} <= set(findings(events, "warning"))
     assert x.is_equal("table log") and x.is_equal("select tgrelid::regclass, tgenabled from pg_trigger")
     x.run("abort")
 
@@ -467,11 +470,12 @@ def the_manuals_examples_run():
     x = Move("create table orders (id serial primary key, total numeric); insert into orders (total) values (20), (22);"
              "create table visits (at timestamptz); insert into visits values (now())")
     x.there.query(f"alter database {x.name} connection limit 50")
-    manual.run("COMING_FROM_POSTGRESQL.md", ours, {"SOURCE": x.source})
-    target = f"postgresql://postgres@127.0.0.1:{ours.port}/shop"
-    ours.connect(database="shop").query("alter table visits add page text")
-    manual.run("MIGRATION_SCHEMA_CHANGES.md", ours, {"SOURCE": x.source, "TARGET": target})
-    manual.run("MIGRATION_FAILBACK.md", ours, {"SOURCE": x.source, "TARGET": target})
+    with server.Server(PROGRAM, "--set", "wal_retrieve_retry_interval=200ms") as s:  # it has no host rules
+        manual.run("COMING_FROM_POSTGRESQL.md", s, {"SOURCE": x.source})
+        target = f"postgresql://postgres:secret@127.0.0.1:{s.port}/shop"
+        s.connect(database="shop", password="secret").query("alter table visits add page text")
+        manual.run("MIGRATION_SCHEMA_CHANGES.md", s, {"SOURCE": x.source, "TARGET": target})
+        manual.run("MIGRATION_FAILBACK.md", s, {"SOURCE": x.source, "TARGET": target})
     assert value(x.there, "select nextval('orders_id_seq')") == "4"
 
 
@@ -504,30 +508,13 @@ def event_triggers_may_rely_on_the_search_path():
     assert cells(x.there, "select tag from ddl") == [["COMMENT"]] and x.traces() == []
 
 
-def level_0_3_minds_only_changes_of_the_source():
+def an_earlier_level_compares_everything():
     x = Move("create table t (id int primary key, a int)")
     x.target += "?options=-ccompatibility_level%3D0.3%20-ccode_privileges%3Dauthor"
     assert "SETTING code_privileges" in findings(x.run("start", "--offline"), "warning")
     x.here().query("create index extra on t (a)")
-    x.run("verify", "--pg-dump", "false")
-    assert "INDEX public.extra" in findings(x.run("status"), "warning")
-    x.there.query("create view newer as table t")
-    assert list(findings(x.run("finish", ok=False))) == ["VIEW public.newer"]
-    x.run("finish", "--accept-ddl")
-
-
-def level_0_5_ignores_tablespaces():
-    x = Move("create table t (id int primary key); set allow_in_place_tablespaces = on")
-    x.target += "?options=-ccompatibility_level%3D0.5"
-    x.run("start", "--offline")
-    x.there.query("create tablespace fast location ''")
-    try:
-        x.there.query("alter table t set tablespace fast")
-        x.run("finish")
-        assert cells(x.here(), "select from pg_tablespace where spcname = 'fast'") == []
-    finally:
-        x.there.query("drop table t")
-        x.there.query("drop tablespace fast")
+    for step in "status", "verify", "finish":
+        assert list(findings(x.run(step, ok=False))) == ["INDEX public.extra"], step
 
 
 with ours:
@@ -541,6 +528,6 @@ with ours:
             rows_that_a_definition_has_changed_are_noticed, no_trigger_fires_twice, bad_requests_name_their_cause,
             pgbench_moves_while_it_writes_and_all_are_killed, pgcopydb_clones_and_follows,
             check_warns_of_the_differences_that_the_schema_shows, event_triggers_may_rely_on_the_search_path,
-            level_0_3_minds_only_changes_of_the_source, level_0_5_ignores_tablespaces,
+            an_earlier_level_compares_everything,
             *([a_schema_of_version_18_moves, only_text_search_gets_the_stemmers_of_version_18]
               if IS_VERSION_18 else []))

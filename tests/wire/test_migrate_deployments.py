@@ -8,7 +8,7 @@ import re
 import oracle
 import tap
 from answers import cells, value, wait_until
-from moves import Move, facts, findings, ours
+from moves import Move, both_directions, facts, findings, ours
 
 SCHEMA = """create schema shop; create type plan as enum ('free', 'pro'); create domain plans as plan[];
     create type shop."Odd; name" as (had plans);
@@ -62,26 +62,6 @@ DEPLOYMENTS = [
        alter table keyless drop constraint keyless_pkey, add primary key (id, a); delete from keyless where id = 1;
        alter function twice rename to once; drop table shop.archive; drop type plan cascade""",
 ]
-
-
-class Direction:
-    """A move that has been started, or one whose way back is open."""
-
-    def __init__(self, sql, is_back):
-        self.move = Move(sql)
-        self.run, self.is_back = self.move.run, is_back
-        self.run("start")
-        if is_back:
-            self.run("finish", "--way-back")
-        self.sender, self.receiver = (self.move.here(), self.move.there)[::1 if is_back else -1]
-        self.last_step = "back" if is_back else "finish"
-
-    def start(self, *options, ok=True):
-        return self.run("start", "--wait", "300", *options, ok=ok)
-
-
-def both_directions(sql):
-    return (Direction(sql, is_back) for is_back in (False, True))
 
 
 def each_deployment_needs_only_start():
@@ -144,10 +124,11 @@ def the_receivers_own_objects_stay():
         assert "TABLE public.notes" in x.start(ok=False)[-1]["error"]
         assert cells(x.receiver, "table notes") == [["a"]] and cells(x.receiver, "table lost") == []
         x.receiver.query("drop table notes")
+        assert "VIEW public.lost" in x.start(ok=False)[-1]["error"]
+        x.receiver.query("drop view lost; create index useless on t (gone)")
         lost = {e["object"] for e in x.start() if "Its definition was: CREATE" in (e.get("advice") or "")}
-        restored = set() if x.is_back else {"INDEX public.mine"}
-        assert lost == {"VIEW public.lost", "INDEX public.mine"} - restored
-        assert set(findings(x.run("verify", "--wait", "300", ok=False))) == {"TABLE public.u"} | restored
+        assert lost == {"INDEX public.useless"}
+        assert set(findings(x.run("verify", "--wait", "300", ok=False))) == {"TABLE public.u", "INDEX public.mine"}
         x.sender.query("alter table u add late int")
         assert "TABLE public.u" in x.start(ok=False)[-1]["error"], "the column `early` would be lost"
         x.sender.query("drop table u")
@@ -190,32 +171,33 @@ def a_new_owner_drops_nothing():
         assert value(x.receiver, "select xmin from shop.t") == copied_by
 
 
-def an_earlier_level_drops_nothing():
+def an_earlier_level_follows_too():
     x = Move("create table archive as select 1 as a")
     x.run("start")
     x.here().query(f"alter database new_{x.name} set compatibility_level = '0.5'")
     x.there.query("drop table archive")
     x.run("start")
-    assert cells(x.here(), "table archive") == [["1"]]
+    assert cells(x.here(), "select from pg_class where relname = 'archive'") == []
     x.run("abort")
 
 
 def an_interrupted_start_is_resumed():
-    """The receiver refuses a new object after the changed table has been dropped."""
-    for x in both_directions("create table t (id int primary key); insert into t values (1)"):
-        x.receiver.query("create index mine on t (id); create type taken as enum ()")
-        x.sender.query("alter table t add n int default 1; create table taken (); insert into t values (2)")
+    """The receiver's rows violate a new index, after the changed table has been dropped."""
+    for x in both_directions("create table t (id int primary key); insert into t values (1); create table u (a int)"):
+        x.receiver.query("create index mine on t (id); insert into u values (1), (1)")
+        x.sender.query("alter table t add n int default 1; create unique index on u (a); insert into t values (2)")
         x.start(ok=False)
-        x.receiver.query("drop type taken")
+        x.receiver.query("truncate u")
         x.start()
         x.run(x.last_step, "--accept", "INDEX public.mine", "--wait", "300")
-        assert x.is_back or value(x.receiver, "select 'mine'::regclass") == "mine"
+        assert value(x.receiver, "select 'mine'::regclass") == "mine"
 
 
 def a_record_of_release_0_5_follows_later_changes():
     for x in both_directions("create table t (id int primary key); insert into t values (1)"):
         with contextlib.closing(x.move.here()) as here:
-            here.query("set search_path = rustdb_migrate; drop table baseline, own_objects, copied_back")
+            here.query("set search_path = rustdb_migrate;"
+                       "drop table baseline, own_objects, copied_back, delivered, spared")
         x.start()
         x.sender.query("alter table t add n int default 1; insert into t values (2)")
         x.start()
@@ -239,4 +221,4 @@ with ours:
             the_receivers_own_objects_stay, an_interrupted_start_is_resumed,
             a_record_of_release_0_5_follows_later_changes, an_offline_copy_follows_too,
             stored_results_follow_their_function, keys_and_indexes_of_partitions_can_be_renamed,
-            a_new_owner_drops_nothing, an_earlier_level_drops_nothing)
+            a_new_owner_drops_nothing, an_earlier_level_follows_too)

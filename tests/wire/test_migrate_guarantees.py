@@ -314,7 +314,10 @@ def jobs_are_compared_and_active_on_one_side():
     (folder / "pg_cron.control").write_text("default_version = '1.6'\nschema = pg_catalog\n")
     (folder / "pg_cron--1.6.sql").write_text("""create schema cron; create table cron.job (jobid bigint primary key,
         schedule text, command text, nodename text, nodeport int, database text default current_database(),
-        username text, active bool, jobname text); select pg_extension_config_dump('cron.job', '')""")
+        username text, active bool, jobname text); select pg_extension_config_dump('cron.job', '');
+        create table cron.job_run_details (jobid bigint, runid bigint, job_pid int, database text, username text,
+        command text, status text, return_message text, start_time timestamptz, end_time timestamptz);
+        select pg_extension_config_dump('cron.job_run_details', '')""")
     x.there.query(f"set extension_destdir = '{ORACLE}'; create extension pg_cron; insert into cron.job select i,"
                   f" '0 0 30 2 *', 'select 1', 'localhost', {oracle.PORT}, current_database(), user, i = 1"
                   " from generate_series(1, 2) i")
@@ -326,6 +329,12 @@ def jobs_are_compared_and_active_on_one_side():
                 for c in (x.there, here)]
     here.query("update cron.job set command = 'select 2' where jobid = 2")
     assert list(findings(x.run("verify", ok=False))) == ["ROW (2) of cron.job"] and active() == [[["1"]], []]
+    for step in "start", "finish":
+        assert "cron.job" in x.run(step, ok=False)[-1]["error"], "the target's own job would be lost"
+    here.query("insert into cron.job_run_details (runid) values (1)")
+    x.run("start", "--copy-again", "cron.job")
+    assert "cron.job_run_details" in x.run("finish", ok=False)[-1]["error"]
+    here.query("delete from cron.job_run_details")
     x.run("finish", "--way-back")
     assert active() == [[], [["1"]]]
     x.run("back")
@@ -405,6 +414,15 @@ def the_way_back_refuses_settings_that_misread_values():
     x.run("finish", "--way-back")
     x.here().query("insert into t values (12.5, '{NULL}')")
     x.run("back")
+
+    x = Move()
+    x.there.query(f"alter database {x.name} set lc_monetary = 'es_AR.UTF-8'")
+    x.run("start")
+    x.run("finish", "--way-back")
+    x.here().query("create table later as select 12.5::money")
+    for _ in range(2):
+        assert list(findings(x.run("start", ok=False))) == ["WAY BACK under lc_monetary"]
+    x.run("abort", "--wait", "1")
 
 
 def money_with_other_decimals_is_refused():

@@ -85,6 +85,6 @@ bool is_kept(const Migration *m, const Entry *e)
 
 bool is_outdated(const Migration *m, const Script *baseline, const Script *sent, const Script *received, const Entry *e)
 {
-    return m->follows_ddl && script_find(baseline, e) != NULL && script_find(received, e) != NULL &&
-           !scripts_agree(baseline, sent, e) && !scripts_agree(received, sent, e) && !is_kept(m, e);
+    return script_find(baseline, e) != NULL && script_find(received, e) != NULL && !scripts_agree(baseline, sent, e) &&
+           !scripts_agree(received, sent, e) && !is_kept(m, e);
 }

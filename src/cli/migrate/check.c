@@ -182,6 +182,7 @@ static Status check(Migration *m, Trial *t, Script *script)
     ClientRows statements = {0};
     if (m->given->from != NULL) {
         TRY(open_source(m));
+        TRY(source_require_known(m));
         TRY(RUN(&m->source, "SET default_transaction_read_only = on"));
         TRY(list_statements(m, &statements));
         TRY(rules_apply(m, AT_CHECK));

@@ -1,74 +1,103 @@
 /*
  * cli/migrate/copy.c: rows and materialized views, from the sender into the receiver.
  */
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 
 enum { PORTION_BYTES = 256 * 1024, TRIAL_BYTES = 4 * PORTION_BYTES };
 
 /* ---- rows ---- */
 
-/* Passes about bytes_max of the sender's COPY to the receiver's, which it ends. *io_has_more: the sender's goes on. */
-static Status pass_rows(Job *job, StrBuf *portion, size_t bytes_max, bool *io_has_more)
+/* The sessions of one copy. They share their Error. */
+typedef struct Transfer {
+    const Migration *migration;
+    Endpoint *sender, *receiver;
+} Transfer;
+
+static Transfer transfer_of(Job *job)
 {
+    return (Transfer){job->all->migration, &job->sender, &job->receiver};
+}
+
+/* Passes about bytes_max of the sender's COPY to the receiver's, which it ends. *io_has_more: the sender's goes on. */
+static Status pass_rows(Transfer x, StrBuf *portion, size_t bytes_max, bool *io_has_more)
+{
+    Error *err = x.receiver->err;
     int64_t n_rows = 0;
     for (size_t n_bytes = 0; *io_has_more && n_bytes < bytes_max;) {
         Str row = {"", 0};
-        const Status st = client_copy_next(job->sender.client, -1, &job->err, &row);
-        TRY(st != ST_END ? endpoint_outcome(&job->sender, st) : ST_OK);
+        const Status st = client_copy_next(x.sender->client, -1, err, &row);
+        TRY(st != ST_END ? endpoint_outcome(x.sender, st) : ST_OK);
         *io_has_more = st == ST_OK;
         n_rows += st == ST_OK;
         strbuf_append(portion, row.p, row.len);
-        TRY(portion->failed ? err_set(&job->err, ST_OUT_OF_MEMORY, NULL) : ST_OK);
+        TRY(portion->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK);
         if (portion->len >= PORTION_BYTES || (st == ST_END && portion->len > 0)) {
-            TRY(endpoint_outcome(&job->receiver,
-                                 client_send(job->receiver.client, 'd', portion->p, portion->len, &job->err)));
+            TRY(endpoint_outcome(x.receiver, client_send(x.receiver->client, 'd', portion->p, portion->len, err)));
             n_bytes += portion->len;
             strbuf_reset(portion);
-            report_advance(job->report, n_rows);
+            report_advance(x.migration->report, n_rows);
             n_rows = 0;
         }
     }
-    return endpoint_outcome(&job->receiver, client_copy_end(job->receiver.client, &job->err));
+    return endpoint_outcome(x.receiver, client_copy_end(x.receiver->client, err));
 }
 
 /* As when it applies changes, PostgreSQL fires no trigger, and has no search path that another role has chosen. */
+static const char AS_SUBSCRIBER[] =
+    "SET LOCAL search_path = ''; SET LOCAL row_security = off; SET LOCAL session_replication_role = replica";
+
 static Status begin_writing(Job *job)
 {
-    return RUN(
-        &job->receiver, "BEGIN; %s %s", OWN_SETTINGS,
-        job->all->migration->is_back
-            ? "SET LOCAL search_path = ''; SET LOCAL row_security = off; SET LOCAL session_replication_role = replica"
-            : "");
+    return RUN(&job->receiver, "BEGIN; %s %s", OWN_SETTINGS, job->all->migration->is_back ? AS_SUBSCRIBER : "");
 }
 
-static Status copy_rows(Job *job, const SourceTable *t, size_t bytes_max, bool *io_has_more)
+static Status copy_rows(Transfer x, const SourceTable *t, size_t bytes_max, bool *io_has_more)
 {
+    Endpoint *c = x.receiver;
     StrBuf portion;
-    TRY(endpoint_copy(&job->receiver,
-                      sql_format(&job->receiver.arena,
-                                 t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN%s" : "COPY %s%s FROM STDIN%s", t->name,
-                                 t->stored, table_copy_options(job->all->migration, &job->receiver.arena))));
-    strbuf_init(&portion, &job->receiver.budget);
-    const Status st = pass_rows(job, &portion, bytes_max, io_has_more);
+    TRY(endpoint_copy(c, sql_format(&c->arena,
+                                    t->stored[0] != '\0' ? "COPY %s (%s) FROM STDIN%s" : "COPY %s%s FROM STDIN%s",
+                                    t->name, t->stored, table_copy_options(x.migration, &c->arena))));
+    strbuf_init(&portion, &c->budget);
+    const Status st = pass_rows(x, &portion, bytes_max, io_has_more);
     strbuf_done(&portion);
     return st;
 }
 
-/* TRUNCATE is faster, and works on a published table without a key. But a foreign key forbids it. */
-static Status replace_rows(Job *job, const SourceTable *t)
+/*
+ * The table may have waited long for its turn, so M13 is checked again under the lock.
+ * TRUNCATE is faster, and works on a published table without a key. But a foreign key forbids it.
+ */
+static Status replace_rows(Transfer x, const SourceTable *t)
 {
-    Endpoint *c = &job->receiver;
+    Endpoint *c = x.receiver;
     ClientRows some;
     TRY(ASK(c, &some, "SELECT FROM ONLY %s LIMIT 1", t->name));
     if (some.n > 0) {
+        TRY(RUN(c, "LOCK ONLY %s IN SHARE ROW EXCLUSIVE MODE", t->name));
+        TRY(loss_refuse_rows(x.migration, NULL, c, t));
         TRY(ASK(c, &some,
                 "SELECT FROM pg_constraint WHERE confrelid = %L::regclass OR confrelid IN (SELECT relid FROM"
                 " pg_partition_ancestors(%L))",
                 t->name, t->name));
         TRY(RUN(c, "%s ONLY %s %s", some.n > 0 || t->is_of_extension ? "DELETE FROM" : "TRUNCATE", t->name, t->filter));
     }
-    TRY(table_read(job->all->migration, &job->sender, t, t->stored, true));
-    return copy_rows(job, t, SIZE_MAX, &(bool){true});
+    TRY(table_read(x.migration, x.sender, t, t->stored, true));
+    return copy_rows(x, t, SIZE_MAX, &(bool){true});
+}
+
+Status copy_in_rehearsal(Migration *m, const SourceTable *t)
+{
+    ASSERT(m->is_back && m->source.client->state == 'T');
+    TRY(RUN(&m->source, "%s %s", OWN_SETTINGS, AS_SUBSCRIBER));
+    const Status st = replace_rows((Transfer){m, &m->target, &m->source}, t);
+    if (st != ST_OK && error_is_refusal(&m->err)) {
+        err_hint(&m->err,
+                 "The source would refuse the copy of %s, so nothing has been dropped or emptied. Make its "
+                 "table accept the target's rows.",
+                 t->name);
+    }
+    return st;
 }
 
 /* M2. The session of a command that was killed may still commit this table; the INSERT waits for it. */
@@ -80,7 +109,7 @@ static Status copy_and_mark(Job *job, SourceTable *t)
             "INSERT INTO rustdb_migrate.copied VALUES (%L, %s, %L) ON CONFLICT (name)"
             " DO UPDATE SET lsn = excluded.lsn, version = excluded.version",
             t->name, all->lsn != NULL ? sql_format(&job->receiver.arena, "%L", all->lsn) : "NULL", t->version));
-    TRY(replace_rows(job, t));
+    TRY(replace_rows(transfer_of(job), t));
     if (all->lsn != NULL) {
         TRY(RUN(&job->receiver, "SELECT pg_catalog.rustdb_set_copy_position(%L, %L, %L)", all->migration->name, t->name,
                 all->lsn));
@@ -91,7 +120,7 @@ static Status copy_and_mark(Job *job, SourceTable *t)
 static Status copy_anew(Job *job, SourceTable *t)
 {
     TRY(begin_writing(job));
-    TRY(replace_rows(job, t));
+    TRY(replace_rows(transfer_of(job), t));
     return RUN(&job->receiver, "COMMIT");
 }
 
@@ -113,7 +142,7 @@ static Status copy_and_discard(Job *job, SourceTable *t)
     while (has_more && st == ST_OK) {
         const ArenaMark mark = arena_mark(&job->receiver.arena);
         TRY(begin_writing(job));
-        st = copy_rows(job, t, TRIAL_BYTES, &has_more);
+        st = copy_rows(transfer_of(job), t, TRIAL_BYTES, &has_more);
         if (st != ST_OK) {
             TRY(error_is_refusal(&job->err) && job->receiver.client->state == 'E' ? ST_OK : st);
             report_difference(job->all->migration, sql_format(&job->receiver.arena, "ROWS of %s", t->label),
@@ -135,6 +164,14 @@ static Status copy_all(Migration *m, const Tables *tables, bool with_position, S
     return st;
 }
 
+static Status copy_unfollowed(Migration *m, Tables *io_tables)
+{
+    TRY(loss_admit_copies(m, io_tables));
+    TRY(delivered_note_contents(m, receiver_of(m), io_tables, false));
+    TRY(copy_all(m, io_tables, false, copy_anew));
+    return delivered_note_contents(m, receiver_of(m), io_tables, true);
+}
+
 /* The tables of extensions are copied last. But indexes and generated columns may need a user's reference system. */
 static Status copy_reference_systems(Migration *m)
 {
@@ -142,7 +179,7 @@ static Status copy_reference_systems(Migration *m)
     TRY(tables_to_move(m, TABLE_PRESENT, &all));
     for (SourceTable *t = all.v; t < all.v + all.n; t++) {
         if (t->is_of_extension && strstr(t->label, ".spatial_ref_sys") != NULL) {
-            return copy_all(m, &(Tables){t, 1}, false, copy_anew);
+            return copy_unfollowed(m, &(Tables){t, 1});
         }
     }
     return ST_OK;
@@ -159,7 +196,7 @@ Status copy_rest(Migration *m, unsigned states)
     Tables tables;
     TRY(tables_to_move(m, states, &tables));
     TRY(m->is_back && tables.n > 0 ? way_back_refuse_code(m) : ST_OK);
-    return copy_all(m, &tables, false, copy_anew);
+    return copy_unfollowed(m, &tables);
 }
 
 /* start adds a check that is NOT VALID only after the rows. */

@@ -36,7 +36,7 @@ static bool is_of_migration(const Migration *m, const Entry *e)
 }
 
 /* RustDB's extensions lack some support functions, and it ignores a grant on one. */
-static bool is_right_on_omitted(const Entry *e)
+bool is_right_on_omitted(const Entry *e)
 {
     char function[64];
     return sscanf(e->object, "ACL %*[^:]: FUNCTION %63[^(]", function) == 1 && extension_omitting(function) != NULL;
@@ -153,6 +153,14 @@ static bool is_wanted(const Migration *m, const Script *received, const Entry *e
 }
 
 /* A partition is attached last, because it would otherwise get its parent's indexes before its own. */
+Phase entry_later_phase(const Entry *e)
+{
+    const bool is_of_partition = text_begins(e->sql, "ALTER ") &&
+                                 (text_begins(e->object, "TABLE ATTACH ") || text_begins(e->object, "INDEX ATTACH ") ||
+                                  text_begins(e->object, "TRIGGER "));
+    return is_of_partition ? PHASE_CONSISTENT : e->phase;
+}
+
 static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *io_script)
 {
     Script *sent = m->is_back ? &d->target : &d->source, *received = m->is_back ? &d->source : &d->target;
@@ -164,11 +172,7 @@ static Status list_missing(Migration *m, Definitions *d, bool repeats, Script *i
     for (size_t i = 0; i < sent->n; i++) {
         Entry e = sent->v[i];
         const char *const *row = rows_find(&stored, e.object);
-        if (text_begins(e.sql, "ALTER ") &&
-            (text_begins(e.object, "TABLE ATTACH ") || text_begins(e.object, "INDEX ATTACH ") ||
-             text_begins(e.object, "TRIGGER "))) {
-            e.phase = PHASE_CONSISTENT;
-        }
+        e.phase = entry_later_phase(&e);
         if (is_wanted(m, received, &e, row != NULL ? row[1] : NULL, repeats)) {
             TRY(script_append(m, io_script, e));
         }
@@ -226,8 +230,7 @@ static Status refuse_renamed(Migration *m)
         const char *oid = arena_strndup(&m->arena, t->version, strcspn(t->version, " "));
         if (m->is_back ? t->is_followed : oid != NULL && rows_find(&copied, oid) != NULL) {
             (void)err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the table %s has been renamed", t->name);
-            err_hint(&m->err, "%s it in the %s too.", m->follows_ddl ? "Run start again, or rename" : "Rename",
-                     receiver_of(m)->address->role);
+            err_hint(&m->err, "Run start again, or rename it in the %s too.", receiver_of(m)->address->role);
             return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
         }
     }
@@ -237,7 +240,7 @@ static Status refuse_renamed(Migration *m)
 Status definitions_missing(Migration *m, bool is_start, Script *io_script)
 {
     Definitions d = {0};
-    if (!is_start || !m->follows_ddl) {
+    if (!is_start) {
         TRY(refuse_renamed(m));
     }
     const Status st = list_missing(m, &d, is_start || m->is_back, io_script);
@@ -365,20 +368,6 @@ static const char *describe(Migration *m, const Entry *there, const Entry *here)
                         (int)utf8_clip(x.p, x.len, BYTES_SHOWN), x.p, (int)utf8_clip(y.p, y.len, BYTES_SHOWN), y.p);
 }
 
-/* Without strict_migration, only a change in the source since the start is an error. `there` is NULL if it lacks the object. */
-static Status is_tolerated(Migration *m, const char *object, const Entry *there, bool *out_is)
-{
-    ClientRows recorded;
-    *out_is = m->is_lenient && !m->is_back;
-    if (!*out_is || m->given->accept_ddl != NULL) {
-        return ST_OK;
-    }
-    TRY(ASK(&m->target, &recorded, "SELECT FROM rustdb_migrate.entries WHERE object = %L AND strpos(sql, %L) > 0",
-            object, there != NULL ? there->sql : ""));
-    *out_is = (recorded.n > 0) == (there != NULL);
-    return ST_OK;
-}
-
 static const char *advice_for(Migration *m, const Definitions *d, const Entry *e)
 {
     const Script *sent = m->is_back ? &d->target : &d->source, *received = m->is_back ? &d->source : &d->target;
@@ -393,15 +382,13 @@ static const char *advice_for(Migration *m, const Definitions *d, const Entry *e
 
 static Status name_difference(Migration *m, const Definitions *d, const Entry *e, Severity of_globals)
 {
-    bool tolerates = false;
     const Entry *there = script_find(&d->source, e), *here = script_find(&d->target, e);
     if (here == NULL && is_right_on_omitted(e)) {
         report_finding(m->report, SEVERITY_NOTE, e->object, "it is left out, because RustDB lacks the function", NULL);
         return ST_OK;
     }
-    TRY(is_tolerated(m, e->object, there, &tolerates));
-    if (tolerates || (e->is_global && of_globals != SEVERITY_ERROR)) {
-        report_finding(m->report, tolerates ? SEVERITY_WARNING : of_globals, e->object, describe(m, there, here), NULL);
+    if (e->is_global && of_globals != SEVERITY_ERROR) {
+        report_finding(m->report, of_globals, e->object, describe(m, there, here), NULL);
         return ST_OK;
     }
     report_difference(m, e->object, describe(m, there, here), advice_for(m, d, e));

@@ -37,6 +37,11 @@ bool scripts_agree(const Script *x, const Script *y, const Entry *e);
  */
 STATUS definitions_read(Migration *m, Script *io_source, Script *io_target);
 
+/* Returns the phase in which an entry runs once its receiver has tables. */
+Phase entry_later_phase(const Entry *e);
+/* Returns whether the entry grants a privilege on a support function that RustDB's extensions lack. */
+bool is_right_on_omitted(const Entry *e);
+
 /* ---- baseline.c ---- */
 
 /* Appends the baseline of the present direction, sorted. It is empty if an earlier release has begun the migration. */
@@ -56,13 +61,14 @@ typedef struct Sides {
     Script in_order;                 /* the receiver's entries, in the order of their creation */
     Script received, sent, baseline; /* sorted */
     Script outdated;                 /* of in_order */
-    Script with_own_data;            /* names of the receiver's tables that must not be dropped, sorted */
+    Script sent_in_order;
 } Sides;
 
 /* Returns whether the entry's object exists in the receiver, and is accepted or has never been the sender's. */
 bool is_receivers_own(const Migration *m, const Sides *s, const Entry *e);
-/* Fills s->with_own_data with the receiver's own tables, and with those that have a column that the sender never had. */
-STATUS own_data_list(Migration *m, Sides *s);
+/* Returns whether the entry is a privilege, a comment, or an index without an expression. Creating it runs no code. */
+bool is_plain_accessory(const Entry *e);
+#define OWN_CODE_OBSTACLE "the way back runs no definition that only the source has"
 /* Records the receiver's own entries for outdated_restore_own. */
 STATUS own_objects_note(Migration *m, const Sides *s);
 

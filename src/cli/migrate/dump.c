@@ -182,8 +182,6 @@ Status script_of_database(Migration *m, Endpoint *c, const ClientRows *ignored, 
     if (is_postgres_18(c)) {
         TRY(add_stemmers(m, first_dumped, io_script));
     }
-    if (!m->ignores_tablespaces) {
-        TRY(globals_list_tablespaces(m, c, io_script));
-    }
+    TRY(globals_list_tablespaces(m, c, io_script));
     return globals_list_settings(m, c, io_script);
 }

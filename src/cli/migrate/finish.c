@@ -1,7 +1,7 @@
 /*
  * cli/migrate/finish.c: the switch to the other database, `rustdb migrate finish` and `rustdb migrate back`.
  */
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 
 enum { TABLES_DUE = TABLE_NEW | TABLE_ALTERED };
 
@@ -61,6 +61,15 @@ static Status check_still_equal(Migration *m)
     return st;
 }
 
+/* From now on the source's tables are the copies. */
+static Status note_source_as_copy(Migration *m)
+{
+    Tables tables;
+    TRY(tables_to_move(m, TABLE_PRESENT, &tables));
+    TRY(delivered_note_tables(m, &m->source, &tables));
+    return delivered_note_contents(m, &m->source, &tables, true);
+}
+
 /*
  * Without the way back, that of a run that has failed is removed. It opens before any wait for a table's lock,
  * because the applications may begin in the target even if that fails.
@@ -73,6 +82,7 @@ static Status switch_over(Migration *m)
     TRY(replica_triggers_restore(m));
     TRY(m->is_offline ? ST_OK : publication_remove(&m->source, m->name));
     TRY(cron_hand_over(m));
+    TRY(m->has_way_back ? note_source_as_copy(m) : ST_OK);
     return state_store(m, STAGE_FINISHED);
 }
 
@@ -80,16 +90,13 @@ Status migrate_finish(Migration *m)
 {
     const bool wants_way_back = m->given->way_back != NULL;
     TRY(state_open_started(m));
-    if (m->given->accept_ddl != NULL && !m->is_lenient) {
-        report_finding(m->report, SEVERITY_WARNING, "OPTION --accept-ddl",
-                       "it has no effect: DDL that has run on both sides is always accepted",
-                       "Name each object that may differ with --accept.");
-    }
+    TRY(source_require_known(m));
     if (m->stage >= STAGE_RETURNING) {
         return err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this migration has returned to the source");
     }
     if (m->stage == STAGE_STARTED) {
         m->has_way_back = wants_way_back;
+        TRY(m->has_way_back ? way_back_check_login(m) : ST_OK);
         TRY(make_equal(m));
         TRY(m->has_way_back ? way_back_create_slot(m) : ST_OK);
         TRY(state_store(m, STAGE_FINISHING));

@@ -10,6 +10,45 @@ enum { FAILURES_TOLERATED = 1 }; /* a connection may have broken once */
 #define COPY_AGAIN_HINT                                                                                                \
     "After a schema change, run start again. If a table still refuses a change, name it in start --copy-again."
 
+/* `action` is ENABLE or DISABLE. */
+static Status switch_subscription(Migration *m, const char *action)
+{
+    if (m->is_back) {
+        return DEFINE(&m->source, "ALTER SUBSCRIPTION %I %s", m->back_name, action);
+    }
+    return m->stage == STAGE_STARTED && !m->is_offline ? RUN(&m->target, "ALTER SUBSCRIPTION %I %s", m->name, action)
+                                                       : ST_OK;
+}
+
+static Status resume_subscription(Migration *m)
+{
+    if (receiver_of(m)->client->state != 'I') {
+        TRY(RUN(receiver_of(m), "ROLLBACK"));
+    }
+    return switch_subscription(m, "ENABLE");
+}
+
+/* The worker would deadlock with a transaction that drops or empties tables. */
+Status follow_suspend_for(Migration *m, Status (*work)(Migration *m, const void *argument), const void *argument)
+{
+    TRY(switch_subscription(m, "DISABLE"));
+    if (m->is_back) {
+        TRY(way_back_end_worker(m));
+    }
+    TRY(RUN(receiver_of(m), "BEGIN"));
+    const Status st = work(m, argument);
+    if (st == ST_OK) {
+        return resume_subscription(m);
+    }
+    Error cause;
+    err_copy(&cause, &m->err);
+    if (resume_subscription(m) != ST_OK) {
+        err_detail(&cause, "The subscription stays disabled until start is run again.");
+    }
+    err_copy(&m->err, &cause);
+    return st;
+}
+
 Status follow_pause(Migration *m, const char *lsn)
 {
     TRY(lsn != NULL ? rules_require(m, AT_PAUSE) : ST_OK);

@@ -1,7 +1,7 @@
 /*
  * cli/migrate/large_objects.c: logical replication leaves them out, so they are compared by their digests, and copied.
  */
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 
 #define PIECE_BYTES "1048576"
 
@@ -31,7 +31,7 @@ Status large_objects_version(Migration *m, ClientRows *out_rows)
 static Status copy_object(Migration *m, const ClientRows *objects, size_t i)
 {
     const char *id = rows_text(objects, i, 0);
-    TRY(RUN(receiver_of(m), "BEGIN; SELECT lo_create(%L)", id));
+    TRY(RUN(receiver_of(m), "SELECT lo_create(%L)", id));
     TRY(endpoint_define(receiver_of(m), rows_text(objects, i, 2)));
     for (int64_t n = 0; n < rows_number(objects, i, 3); n++) {
         const ArenaMark sender_mark = arena_mark(&sender_of(m)->arena),
@@ -43,7 +43,14 @@ static Status copy_object(Migration *m, const ClientRows *objects, size_t i)
         arena_rewind(&sender_of(m)->arena, sender_mark);
         arena_rewind(&receiver_of(m)->arena, receiver_mark);
     }
-    return RUN(receiver_of(m), "COMMIT");
+    return ST_OK;
+}
+
+/* M13: the old contents go in the transaction that brings the new ones. */
+static Status remove_object(Migration *m, const char *id, const char *object, const char *digest)
+{
+    TRY(loss_refuse(m, receiver_of(m), &(Doomed){.kind = DOOMED_LARGE_OBJECT, .object = object, .digest = digest}));
+    return RUN(receiver_of(m), "SELECT lo_unlink(%L)", id);
 }
 
 static bool is_same(const ClientRows *there, size_t i, const ClientRows *here, size_t k)
@@ -57,6 +64,7 @@ Status large_objects_compare(Migration *m, bool copies)
     ClientRows there, here;
     TRY(ASK(sender_of(m), &there, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", OBJECTS));
     TRY(ASK(receiver_of(m), &here, "%s", OBJECTS));
+    TRY(copies ? delivered_note_large_objects(m, &there) : ST_OK);
     if (there.n > 0 && copies) {
         report_activity(m->report, "copying large objects", "objects", (int64_t)there.n);
     }
@@ -66,12 +74,14 @@ Status large_objects_compare(Migration *m, bool copies)
                                             : rows_number(&there, i, 0) - rows_number(&here, k, 0);
         const char *id = order <= 0 ? rows_text(&there, i, 0) : rows_text(&here, k, 0);
         const bool differs = order != 0 || !is_same(&there, i, &here, k);
-        if (differs && copies) {
-            TRY(order >= 0 ? RUN(receiver_of(m), "SELECT lo_unlink(%L)", id) : ST_OK);
+        const char *object = differs ? sql_format(&m->arena, "LARGE OBJECT %s", id) : NULL;
+        if (differs && copies && !(order >= 0 && is_accepted(m, object))) {
+            TRY(RUN(receiver_of(m), "BEGIN"));
+            TRY(order >= 0 ? remove_object(m, id, object, rows_text(&here, k, 1)) : ST_OK);
             TRY(order <= 0 ? copy_object(m, &there, i) : ST_OK);
+            TRY(RUN(receiver_of(m), "COMMIT"));
         } else if (differs) {
-            report_difference(m, sql_format(&m->arena, "LARGE OBJECT %s", id),
-                              difference_text(m->is_back ? -order : order), NULL);
+            report_difference(m, object, difference_text(m->is_back ? -order : order), NULL);
         }
         report_advance(m->report, order <= 0);
         i += order <= 0;

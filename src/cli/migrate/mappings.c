@@ -58,7 +58,7 @@ Status mappings_copy_options(Migration *m)
     for (size_t i = 0; i < received.n; i++) {
         const char *const *own = received.values + i * received.n_columns;
         const char *const *theirs = rows_find(&sent, own[OBJECT]);
-        if (theirs != NULL) {
+        if (theirs != NULL && !is_accepted(m, own[OBJECT])) {
             TRY(copy_options(m, theirs, own));
         }
     }

@@ -26,9 +26,6 @@ static const Option options[] = {
      "start: how the target's server reaches the source (--from);\nfinish --way-back: the reverse (--to)", &given.link,
      NULL, false},
     {"way-back", 0, NULL, "finish: the source then follows the target", &given.way_back, NULL, false},
-    {"accept-ddl", 0, NULL,
-     "finish: accepts changed definitions if the target has\ncompatibility_level 0.3; otherwise see --accept",
-     &given.accept_ddl, NULL, false},
     {"no-verify", 0, NULL, "check: loads no rows; finish, back: compares none", &given.no_verify, NULL, false},
 };
 const Command migrate_command = {
@@ -58,7 +55,7 @@ static const Step steps[] = {
     {"start", migrate_start, " from to ", " json wait jobs pg-dump accept offline skip-refused link copy-again "},
     {"status", migrate_status, " from to ", " json wait pg-dump accept "},
     {"verify", migrate_verify, " from to ", " json wait jobs pg-dump accept "},
-    {"finish", migrate_finish, " from to ", " json wait jobs pg-dump accept way-back link accept-ddl no-verify "},
+    {"finish", migrate_finish, " from to ", " json wait jobs pg-dump accept way-back link no-verify "},
     {"back", migrate_back, " from to ", " json wait jobs pg-dump accept no-verify "},
     {"abort", migrate_abort, " from ", " to json wait "},
 };

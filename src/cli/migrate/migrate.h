@@ -19,7 +19,7 @@
 #include "cli/options.h"
 #include "client/query.h"
 
-enum { JOBS_MAX = 64, POLL_US = 10 * 1000, SECOND_US = 1000 * 1000, VERSION_MIN = 13 };
+enum { JOBS_MAX = 64, POLL_US = 10 * 1000, SECOND_US = 1000 * 1000, VERSION_MIN = 13, VERSION_MAX = 18 };
 
 #define THIS_DATABASE " FROM pg_database WHERE datname = current_database()"
 #define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
@@ -118,7 +118,7 @@ static inline bool text_begins(const char *text, const char *start)
 
 typedef struct MigrateOptions {
     const char *step, *from, *to, *link, *dump, *pg_dump, *jobs, *wait; /* NULL = not given */
-    const char *json, *offline, *skip_refused, *way_back, *accept_ddl, *no_verify;
+    const char *json, *offline, *skip_refused, *way_back, *no_verify;
     OptionValues accept, copy_again;
 } MigrateOptions;
 
@@ -137,9 +137,6 @@ typedef struct Migration {
     const MigrateOptions *given;
     struct Report *report;
     unsigned n_jobs;
-    bool is_lenient;          /* the compatibility_level of the target lacks strict_migration */
-    bool follows_ddl;         /* it has followed_ddl */
-    bool ignores_tablespaces; /* it lacks migrated_tablespaces */
     Error err;
     Budget budget;
     Arena arena;
@@ -153,6 +150,11 @@ typedef struct Migration {
     bool is_offline, has_way_back;
     bool is_back;        /* the target is the sender */
     ClientRows accepted; /* the objects that earlier steps have left out or accepted, sorted */
+    /* Of delivered.c. All are sorted. */
+    ClientRows delivered;    /* items of the record, and their details */
+    ClientRows spared;       /* the labels of tables with accepted rows, and whether that holds for this step */
+    ClientRows named;        /* the quoted names of the tables that --copy-again stands for */
+    bool has_rehearsed_rows; /* the source has taken the rows of all tables that it is to copy */
 } Migration;
 
 /*
@@ -303,7 +305,9 @@ void trial_stop(Trial *t);
  * is RustDB or is older than VERSION_MIN.
  */
 STATUS open_source(Migration *m);
-/* Connects m->target, checks that the server is RustDB, and reads its compatibility level. */
+/* Fails if the open source is newer than VERSION_MAX, unless --accept names its version. */
+STATUS source_require_known(Migration *m);
+/* Connects m->target, and checks that the server is RustDB. */
 STATUS open_target(Migration *m);
 /* Creates the target through another database of its server. */
 STATUS create_target(Migration *m, bool copies_locale);
@@ -333,6 +337,8 @@ const char *stage_name(Stage stage);
 
 /* Loads m->accepted from the target: the objects that earlier steps have accepted or left out. */
 STATUS accepted_read(Migration *m);
+/* Returns whether `object` is named by --accept. */
+bool is_accepted_now(const Migration *m, const char *object);
 /* Returns whether `object` is named by --accept, or was accepted or left out by an earlier step. */
 bool is_accepted(const Migration *m, const char *object);
 /* Reports a finding as an error, or as a warning if the object is accepted. */
@@ -420,12 +426,12 @@ STATUS baseline_store(Migration *m, const Endpoint *sender, const Script *sent);
 STATUS baseline_begin_way_back(Migration *m);
 /*
  * Drops the receiver's objects that the sender has changed or dropped, and all that depends on them (M12). Routines and
- * owners are changed in place if possible. Accepted objects stay as they are.
+ * owners are changed in place if possible. Accepted objects stay as they are. Fails, and drops nothing, if the receiver
+ * would lose what the sender cannot replace, or refuses a replacement (M13).
  */
 STATUS outdated_drop(Migration *m);
 /*
- * Creates those objects again that only the target had, and that outdated_drop has dropped. Warns of those that fail,
- * and on the way back of all.
+ * Creates those objects again that only the receiver had, and that outdated_drop has dropped. Warns of those that fail.
  */
 STATUS outdated_restore_own(Migration *m);
 
@@ -488,6 +494,7 @@ typedef struct SourceTable {
     bool plan_runs_code; /* M8; `compared` then has no generated column */
     TableState state;    /* set by tables_to_move */
     bool differs;        /* set by a comparison of its rows */
+    bool has_old_rows;   /* in the receiver; set by loss_admit_copies */
 } SourceTable;
 
 typedef struct Tables {
@@ -502,6 +509,8 @@ STATUS tables_list(Endpoint *c, const char *publication, Tables *out_tables);
  * is accepted or belongs to an extension.
  */
 STATUS tables_to_move(Migration *m, unsigned states, Tables *out_tables);
+/* Lists the tables that both sides have, and that are in one of `states`, or in m->named and copied by `start`. */
+STATUS tables_due(Migration *m, unsigned states, Tables *out_tables);
 /* Sorts the tables by their quoted names. */
 void tables_sort(Tables *io_tables);
 /* Returns the table with this quoted name, or NULL. The tables must be sorted by tables_sort. */
@@ -509,10 +518,10 @@ const SourceTable *tables_find(const Tables *sorted, const char *name);
 /* Records that the receiver has the rows of this version of the table, unless the record has changed since the listing. */
 STATUS table_confirm_version(Migration *m, const SourceTable *t);
 /*
- * Lists the quoted names of the target's tables that hold the rows of the table `name`: itself, or its leaf partitions.
- * Fails if there is none.
+ * Sets m->named to the target's tables that hold the rows of those in --copy-again, and *out_array to the text of an
+ * array of their names. Fails if a name is not that of a table with rows or partitions.
  */
-STATUS tables_named(Migration *m, const char *name, ClientRows *out_names);
+STATUS tables_resolve_named(Migration *m, const char **out_array);
 /* Returns the options of each COPY of rows. If both databases have the same single-byte encoding, the rows keep it. */
 const char *table_copy_options(const Migration *m, Arena *arena);
 /* Begins a COPY TO of t->stored or t->compared. */
@@ -526,6 +535,11 @@ STATUS table_read(const Migration *m, Endpoint *c, const SourceTable *t, const c
  */
 STATUS follow_tables(Migration *m, unsigned states);
 
+/*
+ * Has PostgreSQL log in to the target, as its subscription does or will, and fails with the remedy if it cannot. It
+ * changes nothing.
+ */
+STATUS way_back_check_login(Migration *m);
 /* Publishes the target's tables. The source's subscription is disabled, and has no slot yet. */
 STATUS way_back_prepare(Migration *m);
 /* Disables the target's subscription. All later changes of the target will go back. */
@@ -581,6 +595,11 @@ STATUS publication_changed_statements(Endpoint *c, const char *name, ClientRows 
 
 /* ---- follow.c: the subscription of the target ---- */
 
+/*
+ * Calls `work` in a transaction of the receiver while its subscription, in either direction, is disabled. The transaction
+ * is rolled back unless `work` commits it.
+ */
+STATUS follow_suspend_for(Migration *m, Status (*work)(Migration *m, const void *argument), const void *argument);
 /* Makes the subscription hold back the transactions that commit at `lsn` or later. NULL ends the pause. */
 STATUS follow_pause(Migration *m, const char *lsn);
 /*
@@ -615,8 +634,8 @@ STATUS replica_triggers_suspend(Migration *m);
 STATUS replica_triggers_restore(Migration *m);
 /* Returns, as one array value, the statements that a dump of the target lacks while triggers are suspended. */
 STATUS replica_triggers_statements(Migration *m, ClientRows *out_array);
-/* Gives a finding for each of the source, because the way back would fire it. */
-STATUS replica_triggers_warn(Migration *m);
+/* Fails if the sender has such a trigger that is not accepted, because the way back would fire it a second time. */
+STATUS replica_triggers_refuse(Migration *m);
 
 /* ---- jobs.c: work on many tables, under one snapshot ---- */
 
@@ -656,6 +675,8 @@ void jobs_close(Jobs *jobs);
 STATUS copy_first(Migration *m, const Tables *tables);
 /* Replaces the rows of tables that are not followed. */
 STATUS copy_rest(Migration *m, unsigned states);
+/* Replaces the source's rows of a table on the way back, within a transaction that the caller rolls back. */
+STATUS copy_in_rehearsal(Migration *m, const SourceTable *t);
 /* Gives a finding for each table with a row that the target refuses. The target keeps no rows. */
 STATUS copy_on_trial(Migration *m);
 /*
@@ -663,7 +684,7 @@ STATUS copy_on_trial(Migration *m);
  * sender is refreshed WITH NO DATA.
  */
 STATUS refresh_views(Migration *m);
-/* Sets the receiver's sequences to the values that they have in the sender. */
+/* Sets the receiver's sequences to the values that they have in the sender. An accepted value is never set back. */
 STATUS sequences_copy(Migration *m);
 /* Advances the receiver's sequences to the sender's values. It sets none back, since the receiver may be in use. */
 STATUS sequences_advance(Migration *m);

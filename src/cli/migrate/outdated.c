@@ -5,9 +5,11 @@
  * objects are missing, and `start` creates and fills them as it does new ones.
  *
  * CASCADE can also take a part of an object: a column, a default or a check constraint. Such an object would not be
- * missing, so it is dropped whole. If data that only the receiver has would be lost, nothing is dropped (own_objects.c).
+ * missing, so it is dropped whole.
+ *
+ * Only the drop itself shows what CASCADE takes. So it runs twice, and the first time is rolled back (M13).
  */
-#include "cli/migrate/definitions.h"
+#include "cli/migrate/loss.h"
 
 /* ---- which objects ---- */
 
@@ -26,8 +28,9 @@ static bool is_of_outdated_table_privileges(Migration *m, const Sides *s, const 
 
 static Status list_outdated(Migration *m, Sides *s)
 {
-    TRY(definitions_read(m, m->is_back ? &s->in_order : &s->sent, m->is_back ? &s->sent : &s->in_order));
-    script_sort(&s->sent);
+    TRY(definitions_read(m, m->is_back ? &s->in_order : &s->sent_in_order,
+                         m->is_back ? &s->sent_in_order : &s->in_order));
+    TRY(script_append_sorted(m, &s->sent_in_order, &s->sent));
     TRY(script_append_sorted(m, &s->in_order, &s->received));
     TRY(baseline_read(m, &s->baseline));
     for (const Entry *e = s->in_order.v; e < s->in_order.v + s->in_order.n; e++) {
@@ -39,29 +42,6 @@ static Status list_outdated(Migration *m, Sides *s)
 }
 
 /* ---- dropping, within one transaction of the receiver ---- */
-
-/* Runs DDL. If the server refuses it, the transaction goes on, and m->err has the reason. */
-static Status attempt(Migration *m, const char *sql, bool *out_has_run)
-{
-    Endpoint *c = receiver_of(m);
-    err_clear(&m->err);
-    TRY(RUN(c, "SAVEPOINT attempt"));
-    const Status st = DEFINE(c, "SET LOCAL search_path = ''; %s", sql);
-    *out_has_run = st == ST_OK;
-    TRY(st != ST_OK && error_is_refusal(&m->err) ? ST_OK : st);
-    return RUN(c, "%s RELEASE attempt", st == ST_OK ? "" : "ROLLBACK TO attempt;");
-}
-
-/* Has the statement failed because its object has been dropped with another? */
-static bool is_gone(const Error *err)
-{
-    static const char *const codes[] = {"42P01", "42703", "42704", "42883", "3F000"};
-    bool is = false;
-    for (size_t i = 0; i < ARRAY_LEN(codes); i++) {
-        is |= strcmp(err->sqlstate, codes[i]) == 0;
-    }
-    return is;
-}
 
 /*
  * An entry that cannot be taken back counts as done. It goes with another object, or the comparisons report it. An object
@@ -77,12 +57,12 @@ static Status remove_entry(Migration *m, const Sides *s, const Entry *e, bool *o
     const bool changes_owner = text_begins(change, "ALTER ");
     if (change[0] != '\0') {
         TRY(entry_without_default_rights(receiver_of(m), e->object, change, &change));
-        TRY(attempt(m, change, out_is_done));
+        TRY(receiver_attempt(m, change, out_is_done));
     }
     if (!*out_is_done && !changes_owner) {
-        TRY(attempt(m, entry_undo(m, e), out_is_done));
+        TRY(receiver_attempt(m, entry_undo(m, e), out_is_done));
     }
-    *out_is_done = *out_is_done || is_gone(&m->err);
+    *out_is_done = *out_is_done || error_is_of_missing_object(&m->err);
     return ST_OK;
 }
 
@@ -151,7 +131,7 @@ static Status drop_stored_results(Migration *m, const Sides *s)
     return DEFINE(receiver_of(m), "%s", rows_text(&drops, 0, 0));
 }
 
-/* For each table, composite type and domain: the statement that drops it, the number of its parts, and its entry's name. */
+/* For each table, composite type and domain: the statement that drops it, and the number of its parts. */
 static Status count_parts(Migration *m, ClientRows *out_rows)
 {
     TRY(ASK(receiver_of(m), out_rows,
@@ -161,23 +141,14 @@ static Status count_parts(Migration *m, ClientRows *out_rows)
             " 'c' THEN 'TYPE' WHEN 'f' THEN 'FOREIGN TABLE' ELSE 'TABLE' END, relnamespace, relname FROM pg_class"
             " WHERE relkind IN ('r', 'p', 'f', 'c') AND relpersistence <> 't' UNION ALL SELECT oid, 'DOMAIN',"
             " typnamespace, typname FROM pg_type WHERE typtype = 'd') SELECT format('DROP %%s IF EXISTS %%I.%%I"
-            " CASCADE', kind, nspname, name), count(parts.id), format('%%s %%s.%%s', kind, nspname, name) FROM wholes"
-            " JOIN pg_namespace n ON n.oid = schema LEFT JOIN parts USING (id) WHERE id >= 16384 GROUP BY 1, 3"));
+            " CASCADE', kind, nspname, name), count(parts.id) FROM wholes"
+            " JOIN pg_namespace n ON n.oid = schema LEFT JOIN parts USING (id) WHERE id >= 16384 GROUP BY 1"));
     rows_sort(out_rows);
     return ST_OK;
 }
 
-static Status refuse_loss(Migration *m, const char *object)
-{
-    (void)err_set(&m->err, ST_DEPENDENT_OBJECTS_STILL_EXIST, "%s of the %s would have to be copied again", object,
-                  receiver_of(m)->address->role);
-    err_detail(&m->err, "It is accepted, or it or one of its columns exists only there. Nothing has been dropped.");
-    err_hint(&m->err, "Drop what exists only there, or make the change by hand.");
-    return ST_DEPENDENT_OBJECTS_STILL_EXIST;
-}
-
 /* Drops what has lost a part since `before`. That can take parts of further objects. */
-static Status drop_incomplete(Migration *m, const Sides *s, const ClientRows *before)
+static Status drop_incomplete(Migration *m, const ClientRows *before)
 {
     for (bool has_dropped = true; has_dropped;) {
         ClientRows now;
@@ -185,17 +156,10 @@ static Status drop_incomplete(Migration *m, const Sides *s, const ClientRows *be
         TRY(count_parts(m, &now));
         for (size_t i = 0; i < before->n; i++) {
             const char *drop = rows_text(before, i, 0), *const *row = rows_find(&now, drop);
-            const Entry whole = {.object = rows_text(before, i, 2)};
-            if (row != NULL && strcmp(row[1], rows_text(before, i, 1)) == 0) {
-                continue;
-            }
-            if (script_find(&s->with_own_data, &whole) != NULL) {
-                return refuse_loss(m, whole.object);
-            }
-            if (row != NULL) {
+            if (row != NULL && strcmp(row[1], rows_text(before, i, 1)) != 0) {
                 TRY(DEFINE(receiver_of(m), "%s", drop));
+                has_dropped = true;
             }
-            has_dropped |= row != NULL;
         }
     }
     return ST_OK;
@@ -204,55 +168,55 @@ static Status drop_incomplete(Migration *m, const Sides *s, const ClientRows *be
 static Status drop_all(Migration *m, const Sides *s)
 {
     ClientRows before;
-    TRY(RUN(receiver_of(m), "BEGIN"));
     TRY(count_parts(m, &before));
     TRY(remove_entries(m, s));
     TRY(drop_stored_results(m, s));
-    TRY(drop_incomplete(m, s, &before));
+    return drop_incomplete(m, &before);
+}
+
+/* The relations of extensions have no entries. The lock keeps the answer true until the drop. */
+static Status refuse_lost_relations(Migration *m, const Sides *s, const ClientRows *before, const ClientRows *left)
+{
+    Endpoint *c = receiver_of(m);
+    Tables sent;
+    TRY(tables_list(sender_of(m), "", &sent));
+    tables_sort(&sent);
+    TRY(delivered_read(m, false));
+    for (size_t i = 0; i < before->n; i++) {
+        const Doomed d = {.kind = DOOMED_RELATION,
+                          .object = rows_text(before, i, 0),
+                          .name = rows_value(before, i, 1),
+                          .table = tables_find(&sent, rows_text(before, i, 1)),
+                          .sender = sender_of(m),
+                          .sides = s};
+        if (d.name != NULL && rows_find(left, d.object) == NULL &&
+            script_find(&s->received, &(Entry){.object = d.object}) != NULL) {
+            TRY(text_begins(d.object, "TABLE ") ? RUN(c, "LOCK ONLY %s", d.name) : ST_OK);
+            TRY(loss_refuse(m, c, &d));
+        }
+    }
+    return ST_OK;
+}
+
+/* M13 */
+static Status drop_if_replaceable(Migration *m, const void *sides)
+{
+    const Sides *s = sides;
+    Endpoint *c = receiver_of(m);
+    ClientRows before, left;
+    TRY(receiver_census(m, &before));
+    TRY(RUN(c, "SAVEPOINT rehearsal"));
+    TRY(drop_all(m, s));
+    TRY(receiver_census(m, &left));
+    TRY(rehearse_replacement(m, s, &left));
+    TRY(RUN(c, "ROLLBACK TO rehearsal; RELEASE rehearsal"));
+    TRY(refuse_lost_relations(m, s, &before, &left));
+    TRY(drop_all(m, s));
     TRY(own_objects_note(m, s));
     if (!m->is_back) {
         TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) IS NULL"));
     }
-    return RUN(receiver_of(m), "COMMIT");
-}
-
-/* ---- the subscription ---- */
-
-/* Its worker would deadlock with the transaction that drops tables. `action` is ENABLE or DISABLE. */
-static Status switch_subscription(Migration *m, const char *action)
-{
-    if (m->is_back) {
-        return DEFINE(&m->source, "ALTER SUBSCRIPTION %I %s", m->back_name, action);
-    }
-    return m->stage == STAGE_STARTED && !m->is_offline ? RUN(&m->target, "ALTER SUBSCRIPTION %I %s", m->name, action)
-                                                       : ST_OK;
-}
-
-static Status resume_subscription(Migration *m)
-{
-    if (receiver_of(m)->client->state != 'I') {
-        TRY(RUN(receiver_of(m), "ROLLBACK"));
-    }
-    return switch_subscription(m, "ENABLE");
-}
-
-static Status drop_while_paused(Migration *m, const Sides *s)
-{
-    TRY(switch_subscription(m, "DISABLE"));
-    if (m->is_back) {
-        TRY(way_back_end_worker(m));
-    }
-    const Status st = drop_all(m, s);
-    if (st == ST_OK) {
-        return resume_subscription(m);
-    }
-    Error cause;
-    err_copy(&cause, &m->err);
-    if (resume_subscription(m) != ST_OK) {
-        err_detail(&cause, "The subscription stays disabled until this step is run again.");
-    }
-    err_copy(&m->err, &cause);
-    return st;
+    return RUN(c, "COMMIT");
 }
 
 /* ---- the step ---- */
@@ -282,6 +246,8 @@ static Status check_way_back(Migration *m)
 {
     ClientRows roles, missing;
     TRY(way_back_refuse_code(m));
+    TRY(replica_triggers_refuse(m));
+    TRY(way_back_check_login(m));
     TRY(ASK(&m->source, &roles, "SELECT array_agg(rolname) FROM pg_roles"));
     TRY(ASK(&m->target, &missing,
             "SELECT 'ROLE ' || rolname FROM pg_roles WHERE rolname <> current_user AND rolname <> ALL (%L::name[]) AND"
@@ -302,9 +268,8 @@ static Status drop_outdated(Migration *m, Sides *s)
     TRY(list_outdated(m, s));
     if (s->outdated.n > 0) {
         TRY(m->is_back ? check_way_back(m) : create_roles(m, s));
-        TRY(own_data_list(m, s));
-        report_activity(m->report, "dropping changed objects", "objects", (int64_t)s->outdated.n);
-        TRY(drop_while_paused(m, s));
+        report_activity(m->report, "dropping changed objects", "objects", 2 * (int64_t)s->outdated.n);
+        TRY(follow_suspend_for(m, drop_if_replaceable, s));
     }
     for (const Entry *e = s->outdated.v; e < s->outdated.v + s->outdated.n; e++) {
         report_finding(m->report, SEVERITY_NOTE, e->object,
@@ -327,6 +292,6 @@ Status outdated_drop(Migration *m)
     VEC_DONE(&s.sent);
     VEC_DONE(&s.baseline);
     VEC_DONE(&s.outdated);
-    VEC_DONE(&s.with_own_data);
+    VEC_DONE(&s.sent_in_order);
     return st;
 }

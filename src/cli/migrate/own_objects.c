@@ -1,7 +1,7 @@
 /*
  * cli/migrate/own_objects.c: what only the receiver has, while outdated objects are dropped (see definitions.h).
  *
- * Its tables and columns must survive, because the sender cannot fill them again. Its other objects, such as an extra
+ * Its tables and columns are never dropped (loss.c). Its other objects, such as an extra
  * index, are recorded before the drop commits, and are created again when `start` has replaced what they depend on.
  */
 #include "cli/migrate/definitions.h"
@@ -12,32 +12,16 @@ bool is_receivers_own(const Migration *m, const Sides *s, const Entry *e)
            (is_kept(m, e) || (script_find(&s->baseline, e) == NULL && script_find(&s->sent, e) == NULL));
 }
 
-/* `line` is the beginning of the line that pg_dump writes for a column. */
-static bool has_column(const Script *sorted, const Entry *table, const char *line)
+bool is_plain_accessory(const Entry *e)
 {
-    const Entry *e = script_find(sorted, table);
-    return e != NULL && strstr(e->sql, line) != NULL;
-}
-
-Status own_data_list(Migration *m, Sides *s)
-{
-    ClientRows columns;
-    TRY(ASK(receiver_of(m), &columns,
-            "SELECT format('TABLE %%s.%%s', nspname, relname), format('%%s    %%I ', chr(10), attname), attislocal AND"
-            " NOT attisdropped AND attnum > 0 AND reloftype = 0 FROM pg_class c JOIN pg_namespace n ON n.oid ="
-            " relnamespace JOIN pg_attribute ON attrelid = c.oid WHERE relkind IN ('r', 'p') AND c.oid >= 16384"
-            " AND attnum >= -1"));
-    for (size_t i = 0; i < columns.n; i++) {
-        const Entry table = {.object = rows_text(&columns, i, 0), .sql = ""};
-        const char *line = rows_text(&columns, i, 1);
-        const bool is_own_column = rows_true(&columns, i, 2) && has_column(&s->received, &table, line) &&
-                                   !has_column(&s->baseline, &table, line) && !has_column(&s->sent, &table, line);
-        if (is_own_column || is_receivers_own(m, s, &table)) {
-            TRY(script_append(m, &s->with_own_data, table));
-        }
+    const Str sql = str_from(e->sql);
+    const char *columns =
+        text_begins(e->object, "INDEX ") && text_begins(e->sql, "CREATE ") ? find_keywords(sql, "(") : NULL;
+    if (columns == NULL) {
+        return text_begins(e->object, "ACL ") || text_begins(e->object, "COMMENT ");
     }
-    script_sort(&s->with_own_data);
-    return ST_OK;
+    const char *inner = find_keywords(str_from(columns + 1), "("), *end = find_keywords(str_from(columns), ")");
+    return end != NULL && (inner == NULL || inner > end) && find_keywords(sql, " WHERE ") == NULL;
 }
 
 Status own_objects_note(Migration *m, const Sides *s)
@@ -57,10 +41,10 @@ Status own_objects_note(Migration *m, const Sides *s)
 /* M8: PostgreSQL would evaluate the constants of a definition that any role has written, and as the role of --from. */
 static Status create_own_object(Migration *m, const Entry *e)
 {
-    const char *sql = NULL, *reason = "the way back runs no definition that only the source has";
-    if (!m->is_back) {
-        TRY(entry_without_default_rights(&m->target, e->object, e->sql, &sql));
-        const Status st = RUN(&m->target, "%s", sql);
+    const char *sql = NULL, *reason = OWN_CODE_OBSTACLE;
+    if (!m->is_back || is_plain_accessory(e)) {
+        TRY(entry_without_default_rights(receiver_of(m), e->object, e->sql, &sql));
+        const Status st = DEFINE(receiver_of(m), "SET LOCAL search_path = ''; %s", sql);
         if (st == ST_OK || !error_is_refusal(&m->err)) {
             return st;
         }

@@ -47,18 +47,23 @@ Status replica_triggers_statements(Migration *m, ClientRows *out_array)
         ALL);
 }
 
-/* PostgreSQL applies changes without rules. */
-Status replica_triggers_warn(Migration *m)
+/* PostgreSQL applies changes without rules. The tables of extensions are not followed. */
+Status replica_triggers_refuse(Migration *m)
 {
+    const unsigned errors_before = report_error_count(m->report);
     ClientRows triggers;
-    TRY(ASK(&m->source, &triggers,
-            "%s SELECT concat_ws(' ', kind, relation, name) FROM t WHERE mode IN ('A', 'R') AND kind = 'TRIGGER'",
+    TRY(ASK(sender_of(m), &triggers,
+            "%s SELECT concat_ws(' ', 'FIRING of', kind, relation, name) FROM t WHERE mode IN ('A', 'R') AND kind = "
+            "'TRIGGER'"
+            " AND relation NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e')",
             ALL));
     for (size_t i = 0; i < triggers.n; i++) {
-        report_finding(
-            m->report, SEVERITY_WARNING, rows_text(&triggers, i, 0),
-            "it also fires in the source, for the changes that go back",
-            "If it writes rows, run ALTER TABLE ... ENABLE TRIGGER in the source before the applications start.");
+        report_difference(m, rows_text(&triggers, i, 0),
+                          "it would also fire in the source, for the changes that go back",
+                          "Run ALTER TABLE ... ENABLE TRIGGER or DISABLE TRIGGER, and then start. Give --accept if the "
+                          "trigger changes no rows.");
     }
-    return ST_OK;
+    return report_error_count(m->report) == errors_before ? ST_OK
+                                                          : err_set(&m->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                                                                    "the way back would fire triggers a second time");
 }

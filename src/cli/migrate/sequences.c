@@ -25,9 +25,22 @@ static Status for_each_batch(Migration *m, Endpoint *from, Status (*take)(Migrat
     return ST_OK;
 }
 
+#define IS_BEHIND "is_called AND ((value::numeric - pg_sequence_last_value(id)) * seqincrement > 0) IS NOT FALSE"
+
 static Status set_values(Migration *m, const char *table)
 {
-    return RUN(receiver_of(m), "SELECT setval(id, value, is_called) FROM %s", table);
+    ClientRows names;
+    const char *accepted = "''";
+    TRY(ASK(receiver_of(m), &names, "SELECT 'VALUE of ' || id FROM %s", table));
+    for (size_t i = 0; i < names.n; i++) {
+        if (is_accepted(m, rows_text(&names, i, 0))) {
+            accepted = sql_format(&m->arena, "%s, %L", accepted, rows_text(&names, i, 0));
+        }
+    }
+    return RUN(receiver_of(m),
+               "SELECT setval(id, value, is_called) FROM %s WHERE CASE WHEN 'VALUE of ' || id IN (%s) THEN " IS_BEHIND
+               " ELSE true END",
+               table, accepted);
 }
 
 Status sequences_copy(Migration *m)
@@ -37,10 +50,7 @@ Status sequences_copy(Migration *m)
 
 static Status advance_values(Migration *m, const char *table)
 {
-    return RUN(receiver_of(m),
-               "SELECT setval(id, value) FROM %s WHERE is_called"
-               " AND ((value::numeric - pg_sequence_last_value(id)) * seqincrement > 0) IS NOT FALSE",
-               table);
+    return RUN(receiver_of(m), "SELECT setval(id, value) FROM %s WHERE " IS_BEHIND, table);
 }
 
 Status sequences_advance(Migration *m)

@@ -1,7 +1,7 @@
 /*
  * cli/migrate/start.c: `rustdb migrate start`. Each part finds out what an earlier run has done.
  */
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 
 static Status open_or_create_target(Migration *m)
 {
@@ -150,6 +150,19 @@ static Status copy_due(Migration *m, Tables *io_tables, unsigned states)
     return st;
 }
 
+/* M13. A table that is refused here has not been published, and one that is followed still is. */
+static Status admit_copies(Migration *m, unsigned states)
+{
+    Tables due;
+    TRY(tables_due(m, states, &due));
+    TRY(loss_admit_copies(m, &due));
+    for (size_t i = 0; i < m->named.n; i++) {
+        TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) = to_regclass(%L)",
+                rows_text(&m->named, i, 0)));
+    }
+    return ST_OK;
+}
+
 /* Creates what the target lacks, and copies the tables that are in one of `states`. */
 static Status extend(Migration *m, unsigned states, bool is_start)
 {
@@ -161,6 +174,7 @@ static Status extend(Migration *m, unsigned states, bool is_start)
     TRY(run_phase(m, PHASE_BEFORE_ROWS));
     TRY(globals_copy_passwords(m));
     TRY(mappings_copy_options(m));
+    TRY(admit_copies(m, states));
     TRY(tables_to_move(m, TABLE_PRESENT, &tables));
     TRY(m->is_offline ? ST_OK : subscribe(m, &tables, is_start));
     TRY(copy_due(m, &tables, states));
@@ -187,29 +201,10 @@ Status follow_tables(Migration *m, unsigned states)
     return st;
 }
 
-static Status forget_copies(Migration *m)
-{
-    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
-        ClientRows names;
-        TRY(ASK(&m->target, &names, "%s SELECT WHERE to_regclass(%L) IS NOT NULL", OWN_SETTINGS,
-                m->given->copy_again.v[i]));
-        if (names.n == 0) { /* A table that only the source has is copied anyway. */
-            TRY(RUN(&m->source, "%s SELECT %L::pg_catalog.regclass", OWN_SETTINGS, m->given->copy_again.v[i]));
-            continue;
-        }
-        TRY(tables_named(m, m->given->copy_again.v[i], &names));
-        for (size_t k = 0; k < names.n; k++) {
-            TRY(RUN(&m->target, "DELETE FROM rustdb_migrate.copied WHERE to_regclass(name) = %L::regclass",
-                    rows_text(&names, k, 0)));
-        }
-    }
-    return ST_OK;
-}
-
 static Status start_or_resume(Migration *m)
 {
     TRY(check_stage(m));
-    TRY(forget_copies(m));
+    TRY(delivered_note_named(m));
     if (m->stage != STAGE_NONE) {
         TRY(outdated_drop(m));
     }
@@ -228,6 +223,7 @@ static Status resume_way_back(Migration *m)
 {
     TRY(way_back_require(m));
     TRY(way_back_open(m));
+    TRY(delivered_note_named(m));
     TRY(outdated_drop(m));
     return way_back_extend(m, true);
 }
@@ -235,12 +231,14 @@ static Status resume_way_back(Migration *m)
 Status migrate_start(Migration *m)
 {
     TRY(open_source(m));
+    TRY(source_require_known(m));
     TRY(open_or_create_target(m));
     TRY(state_lock(m, false));
     TRY(state_read(m));
     TRY(m->is_back ? resume_way_back(m) : start_or_resume(m));
     TRY(outdated_restore_own(m));
     TRY(copy_rest(m, TABLE_JOBS));
+    TRY(delivered_note_first_contents(m));
     TRY(sequences_copy(m));
     return follow_catch_up(m);
 }

@@ -4,9 +4,8 @@
 #include <inttypes.h>
 
 #include "base/minmax.h"
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 #include "os/thread.h"
-#include "settings/compatibility.h"
 
 static const char *const stages[] = {"none",     "starting", "started",   "finishing",
                                      "finished", "aborted",  "returning", "returned"};
@@ -28,10 +27,31 @@ Status open_source(Migration *m)
         return err_set(&m->err, ST_WRONG_OBJECT_TYPE, "--from must name a database of PostgreSQL, but it is RustDB");
     }
     const int version = m->source.client->version;
-    m->to.postgres_version = version < 15 ? 15 : MIN(18, version);
+    m->to.postgres_version = version < 15 ? 15 : MIN(VERSION_MAX, version);
     return version >= VERSION_MIN ? ST_OK
                                   : err_set(&m->err, ST_FEATURE_NOT_SUPPORTED,
                                             "sources older than PostgreSQL %d are not supported", VERSION_MIN);
+}
+
+Status source_require_known(Migration *m)
+{
+    const int version = m->source.client->version;
+    char object[32];
+    if (version <= VERSION_MAX) {
+        return ST_OK;
+    }
+    (void)snprintf(object, sizeof object, "VERSION %d", version);
+    if (is_accepted_now(m, object)) {
+        report_finding(m->report, SEVERITY_WARNING, object,
+                       "RustDB may read the source's values and definitions otherwise",
+                       "Compute stored tsvector values again in the target, and test the application there.");
+        return ST_OK;
+    }
+    (void)err_set(&m->err, ST_FEATURE_NOT_SUPPORTED, "the source is PostgreSQL %d, and this release knows %d to %d",
+                  version, VERSION_MIN, VERSION_MAX);
+    err_detail(&m->err, "Equal rows could give other answers. With other stemmers, for example, searches miss rows.");
+    err_hint(&m->err, "Use a newer release of RustDB, or go on with --accept '%s'.", object);
+    return ST_FEATURE_NOT_SUPPORTED;
 }
 
 static Status open_rustdb(Migration *m, Endpoint *c, const char *database)
@@ -47,39 +67,9 @@ static Status open_rustdb(Migration *m, Endpoint *c, const char *database)
                                   : err_set(&m->err, ST_INSUFFICIENT_PRIVILEGE, "the role of --to must be a superuser");
 }
 
-/* Later sessions get the longest lock_timeout that there is. */
-static Status wait_without_limit(Migration *m)
-{
-    m->from.wait_s = m->to.wait_s = INT32_MAX / 1000;
-    if (m->source.client != NULL) {
-        TRY(RUN(&m->source, "SET lock_timeout = 0"));
-    }
-    return RUN(&m->target, "SET lock_timeout = 0");
-}
-
 Status open_target(Migration *m)
 {
-    ClientRows level;
-    TRY(open_rustdb(m, &m->target, NULL));
-    TRY(ASK(&m->target, &level, "SELECT " COMPATIBILITY_LEVEL_SQL));
-    m->is_lenient = !level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_strict_migration);
-    m->follows_ddl = level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_followed_ddl);
-    m->ignores_tablespaces = !level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_migrated_tablespaces);
-    return m->is_lenient && m->given->wait == NULL ? wait_without_limit(m) : ST_OK;
-}
-
-/* Gives the option of CREATE DATABASE that keeps a single-byte encoding of the source, if there is one. */
-static Status choose_encoding(Migration *m, Endpoint *other, const char **out_option)
-{
-    ClientRows level;
-    if (m->source.client == NULL || byte_encoding(m->source.encoding) == NULL) {
-        return ST_OK;
-    }
-    TRY(ASK(other, &level, "SELECT " COMPATIBILITY_LEVEL_SQL));
-    if (level_has_behavior(str_from(rows_text(&level, 0, 0)), BEHAVIOR_migrated_encodings)) {
-        *out_option = sql_format(&m->arena, "ENCODING %L", encoding_name(m->source.encoding));
-    }
-    return *out_option != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL);
+    return open_rustdb(m, &m->target, NULL);
 }
 
 static Status create_database(Migration *m, Endpoint *other, bool copies_locale)
@@ -97,7 +87,10 @@ static Status create_database(Migration *m, Endpoint *other, bool copies_locale)
                 " WHERE datname = current_database()"));
     }
     TRY(open_rustdb(m, other, "postgres"));
-    TRY(choose_encoding(m, other, &encoding));
+    if (m->source.client != NULL && byte_encoding(m->source.encoding) != NULL) {
+        encoding = sql_format(&m->arena, "ENCODING %L", encoding_name(m->source.encoding));
+        TRY(encoding != NULL ? ST_OK : err_set(&m->err, ST_OUT_OF_MEMORY, NULL));
+    }
     return RUN(other, "CREATE DATABASE %I %s %s %s", m->to.info.v[CONN_DATABASE],
                copies_locale || encoding[0] != '\0' ? "TEMPLATE template0" : "", rows_text(&locale, 0, 0), encoding);
 }
@@ -157,7 +150,22 @@ static Status complete_record(Migration *m)
                " CREATE TABLE IF NOT EXISTS rustdb_migrate.copied_back (name text PRIMARY KEY, version text);"
                " CREATE TABLE IF NOT EXISTS rustdb_migrate.own_objects (n int PRIMARY KEY, receiver text, object text,"
                " sql text); CREATE TABLE IF NOT EXISTS rustdb_migrate.baseline (sender text, object text, sql text);"
-               " ALTER TABLE rustdb_migrate.baseline REPLICA IDENTITY FULL");
+               " ALTER TABLE rustdb_migrate.baseline REPLICA IDENTITY FULL;"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.delivered (item text PRIMARY KEY, detail text);"
+               " CREATE TABLE IF NOT EXISTS rustdb_migrate.spared (object text PRIMARY KEY)");
+}
+
+/* Releases up to 0.6 have recorded only the names of the tables that they have copied. */
+static Status record_earlier_copies(Migration *m)
+{
+    ClientRows names;
+    TRY(RUN(&m->target, "BEGIN"));
+    TRY(complete_record(m));
+    TRY(ASK(&m->target, &names, "SELECT ARRAY(SELECT name FROM rustdb_migrate.%s)",
+            m->is_back ? "copied_back" : "copied"));
+    TRY(receiver_of(m)->client != NULL ? delivered_note_names(m, receiver_of(m), rows_text(&names, 0, 0), "{}")
+                                       : ST_OK);
+    return RUN(&m->target, "COMMIT");
 }
 
 /*
@@ -186,8 +194,8 @@ Status state_read(Migration *m)
     TRY(ASK(
         &m->target, &rows,
         "SELECT to_regclass('rustdb_migrate.state') IS NOT NULL, to_regclass('rustdb_migrate.accepted') IS NOT NULL,"
-        " to_regclass('rustdb_migrate.baseline') IS NOT NULL"));
-    const bool has_accepted = rows_true(&rows, 0, 1), has_baseline = rows_true(&rows, 0, 2);
+        " to_regclass('rustdb_migrate.baseline') IS NOT NULL AND to_regclass('rustdb_migrate.delivered') IS NOT NULL"));
+    const bool has_accepted = rows_true(&rows, 0, 1), is_complete = rows_true(&rows, 0, 2);
     m->stage = STAGE_NONE;
     if (!rows_true(&rows, 0, 0)) {
         return ST_OK;
@@ -207,9 +215,10 @@ Status state_read(Migration *m)
     if (!has_accepted) {
         TRY(upgrade_record(m));
     }
-    if (!has_baseline) {
-        TRY(complete_record(m));
+    if (!is_complete) {
+        TRY(record_earlier_copies(m));
     }
+    TRY(delivered_spare_accepted(m));
     return accepted_read(m);
 }
 
@@ -270,13 +279,18 @@ Status accepted_read(Migration *m)
     return ST_OK;
 }
 
-bool is_accepted(const Migration *m, const char *object)
+bool is_accepted_now(const Migration *m, const char *object)
 {
-    bool is = object != NULL && rows_find(&m->accepted, object) != NULL;
+    bool is = false;
     for (unsigned i = 0; object != NULL && i < m->given->accept.n; i++) {
         is |= strcmp(m->given->accept.v[i], object) == 0;
     }
     return is;
+}
+
+bool is_accepted(const Migration *m, const char *object)
+{
+    return is_accepted_now(m, object) || (object != NULL && rows_find(&m->accepted, object) != NULL);
 }
 
 void report_difference(Migration *m, const char *object, const char *problem, const char *advice)

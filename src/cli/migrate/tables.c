@@ -166,6 +166,19 @@ Status tables_to_move(Migration *m, unsigned states, Tables *out_tables)
     return ST_OK;
 }
 
+Status tables_due(Migration *m, unsigned states, Tables *out_tables)
+{
+    size_t n = 0;
+    TRY(tables_to_move(m, TABLE_PRESENT, out_tables));
+    for (const SourceTable *t = out_tables->v; t < out_tables->v + out_tables->n; t++) {
+        if ((t->state & states) != 0 || (t->state <= TABLE_ALTERED && rows_find(&m->named, t->name) != NULL)) {
+            out_tables->v[n++] = *t;
+        }
+    }
+    out_tables->n = n;
+    return ST_OK;
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(((const SourceTable *)a)->name, ((const SourceTable *)b)->name);
@@ -181,13 +194,35 @@ const SourceTable *tables_find(const Tables *sorted, const char *name)
     return bsearch(&(SourceTable){.name = name}, sorted->v, sorted->n, sizeof *sorted->v, by_name);
 }
 
-Status tables_named(Migration *m, const char *name, ClientRows *out_names)
+/* Appends to the array the tables that hold the rows of `name`. A table that only the source has is copied anyway. */
+static Status add_named(Migration *m, const char *name, const char **io_array)
 {
-    TRY(ASK(&m->target, out_names,
-            "%s SELECT format('%%I.%%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
-            " WHERE relkind = 'r' AND (c.oid = %L::regclass OR c.oid IN (SELECT relid FROM pg_partition_tree(%L)))",
-            OWN_SETTINGS, name, name));
-    return out_names->n > 0 ? ST_OK : err_set(&m->err, ST_WRONG_OBJECT_TYPE, "%s is no table that holds rows", name);
+    ClientRows found;
+    TRY(ASK(&m->target, &found, "%s SELECT WHERE to_regclass(%L) IS NOT NULL", OWN_SETTINGS, name));
+    if (found.n == 0 && !m->is_back) {
+        return RUN(&m->source, "%s SELECT %L::pg_catalog.regclass", OWN_SETTINGS, name);
+    }
+    TRY(ASK(&m->target, &found,
+            "%s SELECT %L::text[] || array_agg(format('%%I.%%I', nspname, relname)), count(*) FROM pg_class c"
+            " JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r'"
+            " AND (c.oid = %L::regclass OR c.oid IN (SELECT relid FROM pg_partition_tree(%L)))",
+            OWN_SETTINGS, *io_array, name, name));
+    *io_array = rows_text(&found, 0, 0);
+    return rows_number(&found, 0, 1) > 0
+               ? ST_OK
+               : err_set(&m->err, ST_WRONG_OBJECT_TYPE, "%s is no table that holds rows", name);
+}
+
+Status tables_resolve_named(Migration *m, const char **out_array)
+{
+    const char *array = "{}";
+    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
+        TRY(add_named(m, m->given->copy_again.v[i], &array));
+    }
+    TRY(ASK(&m->target, &m->named, "SELECT DISTINCT unnest(%L::text[])", array));
+    rows_sort(&m->named);
+    *out_array = array;
+    return ST_OK;
 }
 
 /* WIN1252 has bytes that a client in UTF8 cannot be sent. */

@@ -345,9 +345,7 @@ Status migrate_verify(Migration *m)
 {
     TRY(state_open_started(m));
     TRY(m->stage == STAGE_STARTED ? follow_tables(m, TABLE_NEW | TABLE_ABSENT) : way_back_require(m));
-    if (!m->is_lenient || m->is_back) {
-        TRY(definitions_compare(m, SEVERITY_ERROR));
-    }
+    TRY(definitions_compare(m, SEVERITY_ERROR));
     TRY(m->is_back ? way_back_report_code(m) : ST_OK);
     TRY(verify_data(m, false));
     return verify_outcome(m);

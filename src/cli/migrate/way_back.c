@@ -124,7 +124,7 @@ Status way_back_adapt_to_tables(Migration *m)
     return warn_of_unfindable_rows(m);
 }
 
-/* PostgreSQL would write the target's password into its log and into pg_stat_statements. */
+/* PostgreSQL would write the target's password into its log and into pg_stat_statements. The caller ends the transaction. */
 static Status subscribe_source(Migration *m, const char *name, const char *address)
 {
     TRY(RUN(&m->source,
@@ -134,11 +134,47 @@ static Status subscribe_source(Migration *m, const char *name, const char *addre
             " JOIN pg_settings USING (name) WHERE %s",
             m->source.client->version >= 15 ? "has_parameter_privilege(name, 'SET')"
                                             : "current_setting('is_superuser')::bool"));
-    TRY(DEFINE(&m->source,
-               "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
-               " WITH (create_slot = false, enabled = false, copy_data = false%s)",
-               name, address, name, m->source.client->version >= 14 ? ", streaming = off" : ""));
-    return RUN(&m->source, "COMMIT");
+    const Status st = DEFINE(&m->source,
+                             "CREATE SUBSCRIPTION %I CONNECTION %L PUBLICATION %I"
+                             " WITH (create_slot = false, enabled = false, copy_data = false%s)",
+                             name, address, name, m->source.client->version >= 14 ? ", streaming = off" : "");
+    /* PostgreSQL 13 has no code for a failed connection. */
+    if (st == ST_INTERNAL && (text_begins(m->err.sqlstate, "08") || text_begins(m->err.sqlstate, "XX"))) {
+        err_hint(&m->err, "%s",
+                 m->is_back
+                     ? "PostgreSQL cannot log in to RustDB. Correct its subscription's address or password with "
+                       "ALTER SUBSCRIPTION ... CONNECTION, or RustDB's host rules."
+                     : "PostgreSQL must be able to log in to RustDB. Give the role of --to a password and put it "
+                       "into the address, or add a trust rule to RustDB's hba_file. If PostgreSQL reaches RustDB "
+                       "at another address, give that with --link.");
+    }
+    return st;
+}
+
+static Status address_of_target(Migration *m, const char **out_address)
+{
+    const char *address = NULL;
+    TRY(link_address(m, &m->target, &address));
+    /* Of a newer version a subscriber would ask what RustDB cannot answer. Before 15 it does not ask for exact texts. */
+    *out_address = address_with_options(
+        m->given->link != NULL ? &m->link : &m->to, address,
+        "-c postgres_version=15 -c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=3", &m->arena);
+    return ST_OK;
+}
+
+/* CREATE SUBSCRIPTION makes a replication connection from the server's own process. Without a slot it can be rolled back. */
+Status way_back_check_login(Migration *m)
+{
+    const char *address = NULL;
+    if (m->is_back) {
+        ClientRows stored;
+        TRY(ASK(&m->source, &stored, "SELECT subconninfo FROM pg_subscription WHERE subname = %L", m->back_name));
+        address = rows_text(&stored, 0, 0);
+    } else {
+        TRY(address_of_target(m, &address));
+    }
+    TRY(subscribe_source(m, sql_format(&m->arena, "%s_login", m->name), address));
+    return RUN(&m->source, "ROLLBACK");
 }
 
 /*
@@ -147,17 +183,13 @@ static Status subscribe_source(Migration *m, const char *name, const char *addre
  */
 Status way_back_prepare(Migration *m)
 {
-    const Address *target = m->given->link != NULL ? &m->link : &m->to;
     const char *address = NULL;
-    TRY(link_address(m, &m->target, &address));
-    /* Of a newer version a subscriber would ask what RustDB cannot answer. Before 15 it does not ask for exact texts. */
-    address = address_with_options(
-        target, address, "-c postgres_version=15 -c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=3",
-        &m->arena);
+    TRY(address_of_target(m, &address));
     const char *name = m->back_name;
     Tables tables = {0};
     TRY(rules_require(m, AT_WAY_BACK));
     TRY(m->source.client->version < 16 ? way_back_refuse_code(m) : ST_OK);
+    TRY(replica_triggers_refuse(m));
     m->is_back = true;
     const Status listed = tables_to_move(m, TABLE_PRESENT, &tables);
     m->is_back = false;
@@ -168,17 +200,13 @@ Status way_back_prepare(Migration *m)
                            "its changes are not followed", "back copies its rows.");
         }
     }
-    TRY(replica_triggers_warn(m));
     TRY(warn_of_unfindable_rows(m));
     TRY(publication_create(&m->target, name, &tables));
     TRY(way_back_note_versions(m, &tables));
     TRY(baseline_begin_way_back(m));
     TRY(drop_subscription(&m->source, name));
-    const Status st = subscribe_source(m, name, address);
-    if (st != ST_OK && strncmp(m->err.sqlstate, "08", 2) == 0) {
-        err_hint(&m->err, "If the source's server reaches the target at another address, give that with --link.");
-    }
-    TRY(st);
+    TRY(subscribe_source(m, name, address));
+    TRY(RUN(&m->source, "COMMIT"));
     return choose_applying_role(m, name);
 }
 

@@ -4,7 +4,7 @@
  * PostgreSQL copies a table itself when the table joins its subscription. So a table that must be copied again leaves
  * the publication and the subscription, is emptied, and joins them as a new one.
  */
-#include "cli/migrate/migrate.h"
+#include "cli/migrate/loss.h"
 
 /* ---- objects ---- */
 
@@ -41,25 +41,6 @@ static Status unpublish(Migration *m, const char *name)
     return published.n > 0 ? RUN(&m->target, "ALTER PUBLICATION %I DROP TABLE ONLY %s", m->back_name, name) : ST_OK;
 }
 
-/* The record shows that the source's rows are only a copy, which may be deleted. */
-static Status copy_again(Migration *m, const char *name)
-{
-    TRY(RUN(&m->target, "INSERT INTO rustdb_migrate.copied_back VALUES (%L, '') ON CONFLICT DO NOTHING", name));
-    return unpublish(m, name);
-}
-
-static Status unpublish_named(Migration *m)
-{
-    for (unsigned i = 0; i < m->given->copy_again.n; i++) {
-        ClientRows names;
-        TRY(tables_named(m, m->given->copy_again.v[i], &names));
-        for (size_t k = 0; k < names.n; k++) {
-            TRY(copy_again(m, rows_text(&names, k, 0)));
-        }
-    }
-    return ST_OK;
-}
-
 /* PostgreSQL drops the slot of a table's copy before it records the end. After a crash between, it retries for ever. */
 static Status unpublish_broken_copies(Migration *m)
 {
@@ -72,20 +53,7 @@ static Status unpublish_broken_copies(Migration *m)
     rows_sort(&slots);
     for (size_t i = 0; i < tables.n; i++) {
         if (rows_find(&slots, rows_text(&tables, i, 0)) == NULL) {
-            TRY(copy_again(m, rows_text(&tables, i, 1)));
-        }
-    }
-    return ST_OK;
-}
-
-/* A new table is in the publication if the source has dropped it and created it again. */
-static Status unpublish_altered(Migration *m)
-{
-    Tables tables;
-    TRY(tables_to_move(m, TABLE_NEW | TABLE_ALTERED, &tables));
-    for (const SourceTable *t = tables.v; t < tables.v + tables.n; t++) {
-        if (t->is_followed) {
-            TRY(unpublish(m, t->name));
+            TRY(unpublish(m, rows_text(&tables, i, 1)));
         }
     }
     return ST_OK;
@@ -107,41 +75,67 @@ Status way_back_end_worker(Migration *m)
 static Status empty_table(Migration *m, const SourceTable *t)
 {
     ClientRows some;
-    TRY(ASK(&m->source, &some, "LOCK ONLY %s IN SHARE MODE; SELECT FROM ONLY %s LIMIT 1", t->name, t->name));
-    if (some.n > 0 && t->copied_version == NULL) {
-        (void)err_set(&m->err, ST_OBJECT_IN_USE, "the new table %s has rows in the source", t->name);
-        err_hint(&m->err, "To replace them by the target's, name it in start --copy-again.");
-        return ST_OBJECT_IN_USE;
+    TRY(ASK(&m->source, &some, "BEGIN; LOCK ONLY %s IN SHARE MODE; SELECT FROM ONLY %s LIMIT 1", t->name, t->name));
+    if (some.n > 0) {
+        TRY(loss_refuse_rows(m, NULL, &m->source, t));
+        TRY(RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", t->name));
     }
-    return some.n > 0 ? RUN(&m->source, "SET LOCAL session_replication_role = replica; DELETE FROM ONLY %s", t->name)
-                      : ST_OK;
+    return RUN(&m->source, "COMMIT");
+}
+
+static Status rehearse_copies(Migration *m, const void *due)
+{
+    const Tables *tables = due;
+    report_activity(m->report, "trying the new rows in the source", NULL, 0);
+    for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
+        TRY(t->has_old_rows ? copy_in_rehearsal(m, t) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* M13. PostgreSQL copies a table only after its old rows are gone, so it must first be known to take the new ones. */
+static Status admit_copies(Migration *m, Tables *io_due)
+{
+    bool has_old_rows = false;
+    TRY(way_back_refuse_code(m));
+    TRY(rules_require(m, AT_WAY_BACK));
+    TRY(loss_admit_copies(m, io_due));
+    for (size_t i = 0; i < io_due->n; i++) {
+        has_old_rows |= io_due->v[i].has_old_rows;
+    }
+    if (!has_old_rows || m->has_rehearsed_rows) {
+        return ST_OK;
+    }
+    TRY(way_back_check_login(m));
+    return follow_suspend_for(m, rehearse_copies, io_due);
 }
 
 /*
- * Leaves the tables that are to be copied empty, and outside of the publication and the subscription. A running worker
- * would go on applying the changes that it has been sent for such a table, so it is ended.
+ * Leaves the tables that are to be copied empty, and outside of the publication and the subscription. A new table is in
+ * the publication if the source has dropped it and created it again. A running worker would go on applying the changes
+ * that it has been sent for such a table, so it is ended.
  */
 static Status prepare_copies(Migration *m)
 {
-    Tables tables;
+    Tables due;
     bool has_been_followed = false;
-    TRY(unpublish_named(m));
     TRY(unpublish_broken_copies(m));
-    TRY(unpublish_altered(m));
-    TRY(tables_to_move(m, TABLE_NEW, &tables));
-    if (tables.n == 0) {
+    TRY(tables_due(m, TABLE_NEW | TABLE_ALTERED, &due));
+    TRY(due.n > 0 ? admit_copies(m, &due) : ST_OK);
+    if (due.n == 0) {
         return ST_OK;
     }
-    TRY(way_back_refuse_code(m));
-    TRY(refresh_subscription(m));
-    for (size_t i = 0; i < tables.n; i++) {
-        has_been_followed |= tables.v[i].copied_version != NULL;
+    for (const SourceTable *t = due.v; t < due.v + due.n; t++) {
+        TRY(t->is_followed ? unpublish(m, t->name) : ST_OK);
+        has_been_followed |= t->is_followed || t->copied_version != NULL;
     }
+    TRY(refresh_subscription(m));
     if (has_been_followed) {
         TRY(way_back_end_worker(m));
     }
-    for (size_t i = 0; i < tables.n; i++) {
-        TRY(empty_table(m, &tables.v[i]));
+    TRY(delivered_read(m, false));
+    for (size_t i = 0; i < due.n; i++) {
+        TRY(empty_table(m, &due.v[i]));
     }
     return ST_OK;
 }
@@ -188,8 +182,9 @@ static Status follow_new_tables(Migration *m)
 static Status extend(Migration *m, bool is_start, Script *io_script)
 {
     TRY(definitions_missing(m, is_start, io_script));
-    if (io_script->n + m->given->copy_again.n > 0) {
+    if (io_script->n > 0) {
         TRY(way_back_refuse_code(m));
+        TRY(replica_triggers_refuse(m));
     }
     TRY(create_missing(m, io_script, PHASE_BEFORE_ROWS));
     TRY(mappings_copy_options(m));

@@ -126,8 +126,6 @@ static void name_loss(Migration *m, const char *object, Words *io_lost, bool has
         report_finding(m->report, SEVERITY_WARNING, object, problem, "That changes no row, result or right.");
     } else if (has_new_words) {
         report_finding(m->report, SEVERITY_WARNING, object, problem, "It has others instead. Compare the two dumps.");
-    } else if (m->is_lenient) {
-        report_finding(m->report, SEVERITY_WARNING, object, problem, NULL);
     } else {
         report_difference(m, object, problem, "Remove the clause from the source, or give --accept.");
     }

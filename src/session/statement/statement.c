@@ -950,11 +950,19 @@ static Status check_restricted(Session *s, const CatRelation *rel)
                    rel->name);
 }
 
+/* PGAPPNAME replaces the program's name, so its query for the memberships counts too. Every version has this condition. */
+static bool is_pg_dumpall(const Session *s)
+{
+    static const char condition[] = " WHERE NOT (ur.rolname ~ '^pg_' AND um.rolname ~ '^pg_')ORDER BY ";
+    const struct Activity *a = &s->own->activity; /* only this thread writes it */
+    return str_eq(setting_str(s->settings, SETTING_application_name), STR_LIT("pg_dumpall")) ||
+           memmem(a->query, a->query_len, condition, strlen(condition)) != NULL;
+}
+
 /* A dump without SET FALSE or INHERIT FALSE would grant more when it is restored. */
 static Status check_dumped(Session *s, const CatRelation *rel)
 {
-    return rel->oid == cat_table_defs[CAT_pg_auth_members].oid && s->facts.postgres_version < 16 &&
-                   str_eq(setting_str(s->settings, SETTING_application_name), STR_LIT("pg_dumpall"))
+    return rel->oid == cat_table_defs[CAT_pg_auth_members].oid && s->facts.postgres_version < 16 && is_pg_dumpall(s)
                ? catalog_check_plain_memberships(&s->cx, &s->view)
                : ST_OK;
 }
