@@ -8,7 +8,7 @@
  *
  * Supported: local, host, hostssl, hostnossl, hostnogssenc; all, sameuser, samerole, replication, names; +role; all,
  * samehost, samenet, CIDR addresses, addresses with a mask; trust, reject, scram-sha-256, cert; the options clientcert,
- * clientname and protocol. Everything else of PostgreSQL's (host names, @file, other methods and options) is an error that names the line and
+ * clientname, protocol and owner. Everything else of PostgreSQL's (host names, @file, other methods and options) is an error that names the line and
  * what is supported.
  *
  * Rules are read by any number of threads at once.
@@ -48,6 +48,7 @@ typedef struct HbaLine {
     HbaMethod method;
     HbaClientCert client_cert;
     bool whole_name;    /* clientname=DN: the user is its distinguished name, not its common name */
+    bool own_user_only; /* owner=server: the line is for clients with HbaPeer.is_own_user */
     uint32_t protocols; /* protocol=: bit 1 << ClientProtocol for each that the line is for; 0 = all */
     HbaAddress address;
     NetAddr addr; /* HBA_ADDR_MASK */
@@ -63,6 +64,8 @@ typedef struct HbaRules HbaRules;
 /* In the data directory: a copy of the cluster's rules. It applies if hba_file names no file, unless it is empty. */
 #define HBA_CLUSTER_FILE "rustdb.cluster_hba.conf"
 
+/* Returns whether HBA_CLUSTER_FILE applies: hba_file is empty, or names a link to that file. */
+bool hba_follows_cluster(Str data_directory, Str hba_file, Budget *budget);
 /* Puts the path of the rules that apply into the empty `out`, which stays empty if there are none. */
 void hba_locate(Str data_directory, Str hba_file, StrBuf *out);
 /* Appends the text of the file; `path` is an absolute one. */
@@ -81,6 +84,7 @@ const HbaLine *hba_line(const HbaRules *rules, uint32_t i); /* in the order of t
 typedef struct HbaPeer {
     NetAddr addr; /* NET_UNIX: a Unix socket */
     bool tls;
+    bool is_own_user; /* the client's socket belongs to the server's operating-system user or to root */
     ClientProtocol protocol;
     bool replication; /* physical replication: matches the database word `replication` only */
     Str database;
@@ -98,9 +102,9 @@ const HbaLine *hba_match(const HbaRules *rules, const HbaPeer *peer);
 Status hba_refuse(const HbaLine *line, const HbaPeer *peer, Error *err);
 
 /*
- * Without a file: trust over the Unix socket and loopback until the administrator has a password; then, and from
- * elsewhere, SCRAM, but the server's own operating-system user comes in over the Unix socket.
+ * Returns the method that applies without a file. It trusts only the server's own operating-system user and root: on the
+ * Unix socket, and over loopback until the administrator has a password. Everybody else gets SCRAM.
  */
-HbaMethod hba_default(const HbaPeer *peer, bool peer_is_own_user, bool administrator_has_password);
+HbaMethod hba_default(const HbaPeer *peer, bool administrator_has_password);
 
 #endif

@@ -113,7 +113,8 @@ const HbaLine *hba_match(const HbaRules *rules, const HbaPeer *peer)
         const HbaLine *line = &rules->lines.v[i];
         ASSERT(line->error == NULL); /* hba_check */
         const bool protocol_fits = line->protocols == 0 || (line->protocols & 1u << peer->protocol) != 0;
-        if (protocol_fits && type_fits(line->type, peer) && address_fits(line, peer) &&
+        const bool owner_fits = !line->own_user_only || peer->is_own_user;
+        if (protocol_fits && owner_fits && type_fits(line->type, peer) && address_fits(line, peer) &&
             any_fits(line->databases, line->database_count, peer, database_fits) &&
             any_fits(line->users, line->user_count, peer, user_fits)) {
             return line;
@@ -140,11 +141,8 @@ Status hba_refuse(const HbaLine *line, const HbaPeer *peer, Error *err)
                    host, (int)peer->user.len, peer->user.p, (int)peer->database.len, peer->database.p, encryption);
 }
 
-HbaMethod hba_default(const HbaPeer *peer, bool peer_is_own_user, bool administrator_has_password)
+HbaMethod hba_default(const HbaPeer *peer, bool administrator_has_password)
 {
-    bool local = peer->addr.family == NET_UNIX;
-    if (administrator_has_password) {
-        return local && peer_is_own_user ? HBA_TRUST : HBA_SCRAM;
-    }
-    return local || net_addr_is_loopback(&peer->addr) ? HBA_TRUST : HBA_SCRAM;
+    const bool may_trust = peer->addr.family == NET_UNIX || !administrator_has_password;
+    return may_trust && peer->is_own_user ? HBA_TRUST : HBA_SCRAM;
 }

@@ -262,7 +262,12 @@ static bool parse_option(LineParser *p, Str option)
     if (is_protocol_option(option)) {
         return parse_protocols(p, value);
     }
-    return bad(p, "authentication option \"%s\" is not supported (supported: clientcert, clientname, protocol)",
+    if (str_eq(name, STR_LIT("owner"))) {
+        p->line->own_user_only = true;
+        return str_eq(value, STR_LIT("server")) ||
+               bad(p, "invalid value for owner: \"%s\" (supported: server)", value.p);
+    }
+    return bad(p, "authentication option \"%s\" is not supported (supported: clientcert, clientname, protocol, owner)",
                option.p);
 }
 

@@ -70,7 +70,7 @@ static const Option options[] = {
 const Command serve_command = {
     .name = "serve",
     .summary = "Runs the server until it gets SIGTERM or SIGINT.",
-    .more = "Without a password everybody on this machine comes in as administrator; setting one ends that.\n"
+    .more = "Until the administrator has a password, only the user who runs the server and root need none.\n"
             "SIGTERM stops it within shutdown_timeout (30 s), a second one within a second.\n"
             "SIGHUP reads rustdb.conf and the host rules again and reopens the log file; SIGUSR1 only reopens it.\n"
             "Settings have PostgreSQL's names and units, and some of our own: buffer_pool_size, memory_limit,\n"

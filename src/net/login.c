@@ -5,8 +5,11 @@
  * A whole login that succeeds is remembered under a digest of the request, until the catalog or the host rules change,
  * its password or token runs out, or LOGIN_REMEMBERED_US have passed. Bans are checked each time.
  */
+#include "catalog/upgrade/features.h"
 #include "net/cluster/relayed.h"
 #include "net/login_int.h"
+#include "os/net/owner.h"
+#include "session/engine/format.h"
 
 enum { ADMITTED_ENTRIES = 1024, SECRET_ENTRIES = 4096 };
 
@@ -22,15 +25,13 @@ static void copy_peer_name(Connection *c, bool distinguished, char out[LOGIN_NAM
 
 void connection_client(Connection *c, Client *out_client)
 {
-    uint32_t uid = 0, pid = 0;
     if (c->relayed != NULL) {
         memcpy(out_client, &c->relayed->client, sizeof *out_client);
         return;
     }
     memset(out_client, 0, sizeof *out_client);
     out_client->peer = c->peer;
-    out_client->is_own_user = c->peer.family == NET_UNIX && net_peer_credentials(c->fd, NULL, &uid, &pid) == ST_OK &&
-                              (uid == net_own_uid() || uid == 0);
+    out_client->is_own_user = net_peer_is_own_user(c->fd);
     if (c->tls != NULL) {
         out_client->encrypted = true;
         out_client->has_authorities = tls_has_authorities(c->tls);
@@ -76,11 +77,20 @@ static HbaMethod limit_trust(Server *s, const LoginRequest *request, HbaMethod m
     return method == HBA_TRUST && !may_trust ? HBA_SCRAM : method;
 }
 
-static Status choose_rule(Server *s, Ctx *cx, const LoginRequest *request, LoginAttempt *a)
+/* A node of release 0.6 does not tell who owns a TCP socket. Such a node itself trusts all of its loopback. */
+static bool may_come_from_older_node(const Connection *c, const Client *client)
 {
+    return c->relayed != NULL && net_addr_is_loopback(&client->peer) &&
+           engine_active_format(c->server->engine) < feature_format(FEATURE_SOCKET_OWNERS);
+}
+
+static Status choose_rule(Connection *c, Ctx *cx, const LoginRequest *request, LoginAttempt *a)
+{
+    Server *s = c->server;
     MemberQuestion question = {s->engine, cx};
     HbaPeer peer = {.addr = a->client->peer,
                     .tls = a->client->encrypted,
+                    .is_own_user = a->client->is_own_user,
                     .protocol = request->protocol,
                     .replication = request->replication == REPLICATION_PHYSICAL,
                     .database = str_from(a->who.database),
@@ -90,7 +100,9 @@ static Status choose_rule(Server *s, Ctx *cx, const LoginRequest *request, Login
     Rules *r = rules_get(s);
     Status st = ST_OK;
     if (r == NULL) {
-        a->rule.method = hba_default(&peer, a->client->is_own_user, a->found.admin_has_password);
+        peer.is_own_user |= may_come_from_older_node(c, a->client);
+        a->rule.method = hba_default(&peer, a->found.admin_has_password);
+        a->is_stranger = !a->found.admin_has_password && !peer.is_own_user;
     } else {
         peer.interfaces = r->interfaces.v;
         peer.interface_count = (uint32_t)r->interfaces.n;
@@ -216,7 +228,7 @@ Status login_begin(Connection *c, const LoginRequest *request, Error *err, Login
     a->who.role = a->found.role;
     a->who.superuser = a->found.superuser;
     a->who.password_stamp = a->found.password_stamp;
-    TRY(choose_rule(s, &cx, request, a));
+    TRY(choose_rule(c, &cx, request, a));
     TRY(check_has_certificate(a, err));
     a->is_guess = !is_bearer; /* no sooner: libpq finds out by such refusals whether to use TLS */
     return is_bearer ? login_accept_token(a, &token, err) : choose_proof(s, a, err);
@@ -224,11 +236,15 @@ Status login_begin(Connection *c, const LoginRequest *request, Error *err, Login
 
 Status login_proved(Connection *c, const LoginAttempt *attempt, Status proof, Error *err)
 {
-    if (login_check_ban(c->server, attempt->client, attempt->who.user, NULL) == ST_OK) {
-        return proof;
+    if (login_check_ban(c->server, attempt->client, attempt->who.user, NULL) != ST_OK) {
+        err_clear(err);
+        return login_refuse_banned(err);
     }
-    err_clear(err);
-    return login_refuse_banned(err);
+    if (proof == ST_INVALID_PASSWORD && attempt->is_stranger) {
+        err_hint(err, "Only the operating-system user who runs the server, and root, log in without a password. Give "
+                      "the role a password, or name a file with a \"trust\" rule in hba_file.");
+    }
+    return proof;
 }
 
 Status login_proved_earlier(Connection *c, LoginAttempt *attempt, const SessionOrigin *origin, Error *err)

@@ -16,7 +16,7 @@ enum {
 /* What the socket and its TLS say about a client. Plain data, so that a task can have a copy. */
 typedef struct Client {
     NetAddr peer;
-    bool is_own_user; /* the server's user or root, on a Unix socket */
+    bool is_own_user; /* the server's user or root, on a Unix socket or over loopback */
     bool encrypted;
     bool has_authorities; /* the server can check certificates */
     NetTls tls;           /* zero unless encrypted */
@@ -103,6 +103,7 @@ typedef struct LoginAttempt {
     HbaLine rule;     /* its method, and what the certificate must say */
     int64_t until_us; /* so long the outcome may be remembered */
     bool is_guess;    /* a refusal counts towards a ban */
+    bool is_stranger; /* the server's own user would have needed no password */
 } LoginAttempt;
 
 /* Starts a login: checks bans, host rules and the presence of a required certificate, and sets out_attempt->proof to

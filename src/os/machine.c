@@ -193,6 +193,7 @@ static uint64_t least(uint64_t a, uint64_t b)
 /* The files of a memory controller, and the keys of the page cache in memory.stat. */
 typedef struct MemoryFiles {
     const char *limit, *throttle, *usage, *active, *inactive;
+    const char *inherited; /* the key of the ancestors' lowest limit, which a container may be unable to see */
 } MemoryFiles;
 
 static void limit_memory(const char *dir, const MemoryFiles *files, MachineState *io)
@@ -200,6 +201,9 @@ static void limit_memory(const char *dir, const MemoryFiles *files, MachineState
     uint64_t limit = read_number(dir, files->limit, "", UINT64_MAX);
     if (files->throttle != NULL) {
         limit = least(limit, read_number(dir, files->throttle, "", UINT64_MAX));
+    }
+    if (files->inherited != NULL) {
+        limit = least(limit, read_number(dir, "/memory.stat", files->inherited, UINT64_MAX));
     }
     if (limit >= io->physical_bytes) {
         return;
@@ -220,8 +224,11 @@ static void limit_processors(uint64_t quota_us, uint64_t period_us, MachineState
 
 static void read_unified(const char *dir, MachineState *io)
 {
-    static const MemoryFiles files = {"/memory.max", "/memory.high", "/memory.current", "active_file ",
-                                      "inactive_file "};
+    static const MemoryFiles files = {.limit = "/memory.max",
+                                      .throttle = "/memory.high",
+                                      .usage = "/memory.current",
+                                      .active = "active_file ",
+                                      .inactive = "inactive_file "};
     char line[LINE_BYTES];
     limit_memory(dir, &files, io);
     FILE *f = open_in(dir, "/cpu.max");
@@ -233,8 +240,11 @@ static void read_unified(const char *dir, MachineState *io)
 
 static void read_memory_v1(const char *dir, MachineState *io)
 {
-    static const MemoryFiles files = {"/memory.limit_in_bytes", NULL, "/memory.usage_in_bytes", "total_active_file ",
-                                      "total_inactive_file "};
+    static const MemoryFiles files = {.limit = "/memory.limit_in_bytes",
+                                      .usage = "/memory.usage_in_bytes",
+                                      .active = "total_active_file ",
+                                      .inactive = "total_inactive_file ",
+                                      .inherited = "hierarchical_memory_limit "};
     limit_memory(dir, &files, io);
 }
 

@@ -32,6 +32,7 @@ os_sources = files(
   'sim/simdisk.c',
   'net/notify.c',
   uring_dep.found() ? 'net/ring.c' : 'net/no_ring.c',
+  'net/owner.c',
   'net/silence.c',
   'net/socket.c',
   'sync.c',

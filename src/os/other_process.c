@@ -15,7 +15,7 @@
 #include "base/check.h"
 #include "base/minmax.h"
 
-enum { PATH_BYTES = 64, TEXT_BYTES = 1024, NEW_PIDS_MAX = 500, TCP_STATE_ESTABLISHED = 1 };
+enum { PATH_BYTES = 64, TEXT_BYTES = 1024, NEW_PIDS_MAX = 500 };
 
 /* The start of a file; "" if it cannot be read. */
 static void read_text(const char *path, char out[TEXT_BYTES])
@@ -78,35 +78,6 @@ static uint32_t next_pid(DIR *processes)
 }
 
 /* ---- sockets ---- */
-
-static unsigned count_sockets(const char *path, uint16_t port, uint16_t peer_port, OsSocketOwner *out_last)
-{
-    unsigned n = 0, here, there, state;
-    char line[TEXT_BYTES];
-    OsSocketOwner owner;
-    FILE *table = fopen(path, "re");
-    if (table == NULL) {
-        return 0;
-    }
-    while (fgets(line, sizeof line, table) != NULL) {
-        if (sscanf(line, "%*s %*[0-9A-F]:%x %*[0-9A-F]:%x %x %*s %*s %*s %u %*s %" SCNu64, &here, &there, &state,
-                   &owner.uid, &owner.inode) == 5 &&
-            here == port && there == peer_port && state == TCP_STATE_ESTABLISHED && owner.inode != out_last->inode) {
-            *out_last = owner;
-            n++;
-        }
-    }
-    (void)fclose(table);
-    return n;
-}
-
-bool os_socket_owner(uint16_t port, uint16_t peer_port, OsSocketOwner *out_owner)
-{
-    *out_owner = (OsSocketOwner){0};
-    return count_sockets("/proc/net/tcp", port, peer_port, out_owner) +
-               count_sockets("/proc/net/tcp6", port, peer_port, out_owner) ==
-           1;
-}
 
 static bool has_socket(uint32_t pid, uint64_t inode)
 {

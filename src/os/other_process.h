@@ -16,15 +16,6 @@ bool os_process_read(uint32_t pid, OsProcess *out_process);
 /* Returns whether the first string of a process's command line contains `text`. */
 bool os_process_title_has(uint32_t pid, const char *text);
 
-typedef struct OsSocketOwner {
-    uint32_t uid;
-    uint64_t inode;
-} OsSocketOwner;
-/*
- * Finds the owner of the end with `port` of a TCP connection on a loopback address. Returns false if it is not found,
- * or not unique.
- */
-bool os_socket_owner(uint16_t port, uint16_t peer_port, OsSocketOwner *out_owner);
 /*
  * Returns the id of the process that has the socket open, or 0. It searches only the processes whose name is wanted and
  * that this one may inspect.

@@ -50,7 +50,7 @@ static Status options(SysRow *r, const HbaLine *line, StrView *out, const void *
 {
     static const char *const certs[] = {
         [HBA_CLIENTCERT_SIGNED] = "clientcert=verify-ca", [HBA_CLIENTCERT_NAMED] = "clientcert=verify-full"};
-    HbaToken tokens[3];
+    HbaToken tokens[4];
     char protocols[sizeof "protocol=postgres,http,websocket,grpc"] = "protocol";
     uint32_t n = 0;
     if (line->client_cert != HBA_CLIENTCERT_NONE) {
@@ -68,6 +68,9 @@ static Status options(SysRow *r, const HbaLine *line, StrView *out, const void *
     }
     if (line->protocols != 0) {
         tokens[n++].text = str_from(protocols);
+    }
+    if (line->own_user_only) {
+        tokens[n++].text = STR_LIT("owner=server");
     }
     *out_cell = n > 0 ? out : NULL;
     return n > 0 ? words(r, tokens, n, out) : ST_OK;

@@ -219,6 +219,6 @@ options = parser.parse_args()
 chance = random.Random(options.seed)
 if "rustdb-oracle" not in os.environ.get("PGHOST", ""):
     sys.exit("This crashes PostgreSQL, so it runs only under tools/oracle.sh.")
-with server.Server(options.program) as ours:
+with server.Server(options.program).trust_all_users() as ours:
     tap.run(the_initial_copy_meets_the_stream, both_sides_stay_equal_when_either_is_killed,
             dropping_the_subscription_drops_its_slot)

@@ -68,6 +68,14 @@ class Server:
                 time.sleep(0.02)
         raise RuntimeError(f"the server did not start:\n{self.log()[-2000:]}")
 
+    def trust_all_users(self):
+        """Lets PostgreSQL, which runs as another user, log in without a password. Call it before the start."""
+        rules = pathlib.Path(self.folder, "trust.conf")
+        rules.write_text("".join(f"local {database} all trust\nhost {database} all 127.0.0.1/32 trust\n"
+                                 for database in ("all", "replication")), encoding="ascii")
+        self.options += ("--set", f"hba_file={rules}")
+        return self
+
     def connect(self, user="postgres", database="postgres", **more):
         return Connection(host=self.host, port=self.port, user=user, database=database, **more)
 

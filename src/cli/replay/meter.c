@@ -5,6 +5,7 @@
  * charged with all that the server uses until the next one begins.
  */
 #include "cli/replay/replay.h"
+#include "os/net/owner.h"
 #include "os/thread.h"
 
 enum { SETTLE_US = 50, IDLE_TRIAL_US = 50 * 1000, IDLE_TRIALS = 10, SHORT_US = 4000 };
@@ -18,13 +19,13 @@ static bool is_server(const char *name)
 static uint32_t process_at_other_end(const Client *c)
 {
     NetAddr own;
-    OsSocketOwner socket;
+    NetOwner socket;
     uint32_t uid = 0, pid = 0;
     char port[16];
     if (!net_local_addr(c->stream.fd, &own)) {
         return net_peer_credentials(c->stream.fd, NULL, &uid, &pid) == ST_OK ? pid : 0;
     }
-    if (!os_socket_owner(c->target.port, own.port, &socket)) {
+    if (!net_tcp_peer_owner(c->stream.fd, &socket)) {
         return 0;
     }
     /* PostgreSQL's title has the client's port, and anybody may read it. */

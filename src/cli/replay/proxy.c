@@ -3,7 +3,7 @@
  */
 #include "cli/replay/proxy.h"
 
-#include "os/other_process.h"
+#include "os/net/owner.h"
 
 enum { CANCEL_REQUEST = 1234 << 16 | 5678, SSL_REQUEST, GSS_REQUEST };
 enum { ACCEPTED = 0, CLEAR_PASSWORD = 3, MD5_PASSWORD = 5, SASL = 10, SASL_CONTINUE, SASL_FINAL };
@@ -17,7 +17,6 @@ typedef struct End {
 
 typedef struct Relay {
     const Proxy *proxy;
-    uint16_t client_port;
     End client, server;
     Str startup;
     char startup_buffer[STARTUP_BYTES_MAX];
@@ -92,16 +91,16 @@ static bool has_servers_certificate(const Relay *r)
     return len == tls_binding(r->server.stream.tls, theirs) && memcmp(ours, theirs, len) == 0;
 }
 
-/* On a Unix socket the server may have let the client in because of the user who runs the proxy. */
+/* A server on this machine may have let the client in because of the user who runs the proxy. */
 static Status check_not_lent(Relay *r)
 {
-    OsSocketOwner client;
-    if (r->was_asked || target_address(&r->proxy->server)[0] != '/' ||
-        (os_socket_owner(r->client_port, r->proxy->port, &client) && client.uid == net_own_uid())) {
+    NetAddr own;
+    const bool is_remote = net_local_addr(r->server.stream.fd, &own) && !net_addr_is_loopback(&own);
+    if (r->was_asked || is_remote || net_peer_is_own_user(r->client.stream.fd)) {
         return ST_OK;
     }
     return err_set(&r->err, ST_INVALID_AUTHORIZATION_SPECIFICATION,
-                   "a login without a password over the server's Unix socket is only for the user who runs the proxy");
+                   "a login without a password to a local server is only for the user who runs the proxy");
 }
 
 static Status check_private(Relay *r)
@@ -256,12 +255,9 @@ static Status serve(Relay *r, uint64_t session)
     return st;
 }
 
-void proxy_serve(const Proxy *proxy, int fd, uint16_t client_port, uint64_t session)
+void proxy_serve(const Proxy *proxy, int fd, uint64_t session)
 {
-    Relay r = {.proxy = proxy,
-               .client_port = client_port,
-               .client.stream = {.fd = fd, .wait_ms = LOGIN_WAIT_MS},
-               .server.stream.fd = -1};
+    Relay r = {.proxy = proxy, .client.stream = {.fd = fd, .wait_ms = LOGIN_WAIT_MS}, .server.stream.fd = -1};
     err_clear(&r.err);
     if (serve(&r, session) != ST_END) {
         refuse(&r);

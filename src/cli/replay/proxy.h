@@ -20,7 +20,7 @@ typedef struct Proxy {
  * Relays between the client on `fd` and the server until either side hangs up, and then closes `fd`. The client's
  * requests are recorded under the number `session`.
  */
-void proxy_serve(const Proxy *proxy, int fd, uint16_t client_port, uint64_t session);
+void proxy_serve(const Proxy *proxy, int fd, uint64_t session);
 
 typedef enum Sender { SENT_BY_CLIENT, SENT_BY_SERVER, SENDERS } Sender;
 typedef struct WireCapture WireCapture;

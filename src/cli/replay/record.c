@@ -36,7 +36,6 @@ const Command record_command = {
 typedef struct Relayed {
     const Proxy *proxy;
     int fd;
-    NetAddr peer;
     uint64_t session;
     OsThread *thread;
     struct Relayed *next_ended;
@@ -47,7 +46,7 @@ static Relayed *_Atomic ended; /* their threads are to be joined */
 static void run_connection(void *arg)
 {
     Relayed *c = arg;
-    proxy_serve(c->proxy, c->fd, c->peer.port, c->session);
+    proxy_serve(c->proxy, c->fd, c->session);
     while (!atomic_compare_exchange_weak(&ended, &c->next_ended, c)) {
     }
 }
@@ -65,7 +64,7 @@ static Status accept_one(const Proxy *proxy, const NetListener *listener, uint64
 {
     Relayed accepted = {.proxy = proxy, .session = session};
     TRY(net_wait(listener->fd, false, WAIT_MS, err));
-    TRY(net_accept(listener, err, &accepted.fd, &accepted.peer));
+    TRY(net_accept(listener, err, &accepted.fd, &(NetAddr){0}));
     Relayed *c = mem_alloc(proxy->budget, sizeof *c);
     if (c != NULL) {
         *c = accepted;

@@ -26,6 +26,7 @@
 #include "base/try.h"
 #include "os/net/dial.h"
 #include "os/process.h"
+#include "os/net/owner.h"
 #include "os/net/socket.h"
 #include "os/net/socket_pair.h"
 
@@ -376,15 +377,26 @@ static int accept_below_limit(const NetListener *l, SocketAddr *out_peer)
     return accept4(l->fd, &out_peer->any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
-bool net_local_addr(int fd, NetAddr *out_addr)
+static bool address_of_end(int fd, bool is_remote, NetAddr *out_addr)
 {
     SocketAddr sa = {0};
     socklen_t len = sizeof sa;
-    if (getsockname(fd, &sa.any, &len) != 0 || (sa.any.sa_family != AF_INET && sa.any.sa_family != AF_INET6)) {
+    const int result = is_remote ? getpeername(fd, &sa.any, &len) : getsockname(fd, &sa.any, &len);
+    if (result != 0 || (sa.any.sa_family != AF_INET && sa.any.sa_family != AF_INET6)) {
         return false;
     }
     *out_addr = from_sockaddr(&sa.any);
     return true;
+}
+
+bool net_local_addr(int fd, NetAddr *out_addr)
+{
+    return address_of_end(fd, false, out_addr);
+}
+
+bool net_remote_addr(int fd, NetAddr *out_addr)
+{
+    return address_of_end(fd, true, out_addr);
 }
 
 Status net_accept(const NetListener *l, Error *err, int *out_fd, NetAddr *out_peer)

@@ -126,7 +126,7 @@ static void errors_name_their_line(void **state)
         {"local all all gss",
          "authentication method \"gss\" is not supported (supported: trust, reject, scram-sha-256, cert)"},
         {"local all all trust map=x",
-         "authentication option \"map=x\" is not supported (supported: clientcert, clientname, protocol)"},
+         "authentication option \"map=x\" is not supported (supported: clientcert, clientname, protocol, owner)"},
         {"local all all trust map", "authentication option not in name=value format: map"},
         {"host all all all cert", "cert authentication is only supported on hostssl connections"},
         {"host all all all trust clientcert=verify-ca", "clientcert can only be configured for \"hostssl\" rows"},
@@ -184,15 +184,15 @@ static void without_a_file_a_password_ends_trust(void **state)
     (void)state;
     HbaPeer local = peer_at(NULL, false, "d", "u");
     HbaPeer loop = peer_at("127.8.0.1", false, "d", "u");
-    HbaPeer loop6 = peer_at("::1", false, "d", "u");
     HbaPeer far = peer_at("10.0.0.1", true, "d", "u");
-    assert_int_equal(hba_default(&local, false, false), HBA_TRUST);
-    assert_int_equal(hba_default(&loop, false, false), HBA_TRUST);
-    assert_int_equal(hba_default(&loop6, false, false), HBA_TRUST);
-    assert_int_equal(hba_default(&far, false, false), HBA_SCRAM);
-    assert_int_equal(hba_default(&local, true, true), HBA_TRUST);
-    assert_int_equal(hba_default(&local, false, true), HBA_SCRAM);
-    assert_int_equal(hba_default(&loop, true, true), HBA_SCRAM);
+    assert_int_equal(hba_default(&local, false), HBA_SCRAM);
+    assert_int_equal(hba_default(&loop, false), HBA_SCRAM);
+    assert_int_equal(hba_default(&far, false), HBA_SCRAM);
+    local.is_own_user = loop.is_own_user = true;
+    assert_int_equal(hba_default(&local, false), HBA_TRUST);
+    assert_int_equal(hba_default(&loop, false), HBA_TRUST);
+    assert_int_equal(hba_default(&local, true), HBA_TRUST);
+    assert_int_equal(hba_default(&loop, true), HBA_SCRAM);
 }
 
 static void random_texts_never_crash(void **state)

@@ -99,6 +99,8 @@ static void version_1_in_a_container(void **state)
     put(root, "cpu/cpu.cfs_quota_us", "-1\n");
     put(root, "cpu/cpu.cfs_period_us", "100000\n");
     expect(root, 1024, 512, UINT32_MAX);
+    put(root, "memory/memory.stat", "hierarchical_memory_limit 314572800\n"); /* of an ancestor that is not mounted */
+    expect(root, 300, 300, UINT32_MAX);
     put(root, "memory/memory.limit_in_bytes", "209715200\n");
     put(root, "memory/memory.usage_in_bytes", "104857600\n");
     put(root, "memory/memory.stat", "inactive_file 1\ntotal_inactive_file 52428800\n");

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
+#include "os/net/owner.h"
 #include "os/net/silence.h"
 #include "os/net/socket.h"
 
@@ -138,6 +139,26 @@ static void a_port_belongs_to_one(void **state)
     net_listener_close(&a);
 }
 
+/* The kernel reports uid 0 for a closed socket, and a listener for a connection that it does not have. */
+static void a_tcp_socket_has_an_owner_until_it_is_closed(void **state)
+{
+    (void)state;
+    for (int resets = 0; resets < 2; resets++) {
+        NetListener listener;
+        NetOwner owner;
+        int client, server[2];
+        assert_int_equal(net_listen_tcp("127.0.0.1", 0, 8, NULL, &listener), ST_OK);
+        connect_pair(&listener, NULL, &client, server);
+        assert_true(net_tcp_peer_owner(server[0], &owner) && owner.uid == net_own_uid());
+        assert_true(net_peer_is_own_user(server[0]));
+        net_reset_on_close(client, resets != 0);
+        net_close(client);
+        assert_false(net_peer_is_own_user(server[0]));
+        net_close(server[0]);
+        net_listener_close(&listener);
+    }
+}
+
 static void a_unix_socket_is_private_and_guarded(void **state)
 {
     (void)state;
@@ -195,6 +216,7 @@ int main(void)
         cmocka_unit_test(events_come_once_until_armed_again),
         cmocka_unit_test(a_reader_that_resumes_after_dropping_data_is_not_silent),
         cmocka_unit_test(a_port_belongs_to_one),
+        cmocka_unit_test(a_tcp_socket_has_an_owner_until_it_is_closed),
         cmocka_unit_test(a_unix_socket_is_private_and_guarded),
         cmocka_unit_test(the_machine_has_addresses),
     };

@@ -8,7 +8,9 @@
 #include "auth/password.h"
 #include "base/try.h"
 #include "os/thread.h"
+#include "catalog/upgrade/upgrade.h"
 #include "fake_session.h"
+#include "session/engine/format.h"
 #include "replication/replication.h"
 #include "session/audit/audit.h"
 #include "session/auth/credentials.h"
@@ -317,6 +319,12 @@ void engine_audit_refused_login(Engine *e, const AuditClient *client, const Erro
 void engine_audit_refused_client(Engine *e, const AuditClient *client, Status st, const char *reason)
 {
     (void)e, (void)client, (void)st, (void)reason;
+}
+
+int engine_active_format(const Engine *e)
+{
+    (void)e;
+    return CATALOG_FORMAT;
 }
 
 Status engine_login(Ctx *cx, Engine *e, Str user, Str database, EngineLogin *out)
