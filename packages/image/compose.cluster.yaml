@@ -6,6 +6,7 @@ x-node: &node
 
 x-environment: &environment
   POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD}
+  RUSTDB_SEEDS: db1,db2,db3
 
 services:
   db1:
@@ -23,7 +24,6 @@ services:
     environment:
       <<: *environment
       RUSTDB_CLUSTER: db2:7432
-      RUSTDB_JOIN: db1
     ports:
       - 127.0.0.1:5433:5432
     volumes:
@@ -34,7 +34,6 @@ services:
     environment:
       <<: *environment
       RUSTDB_CLUSTER: db3:7432
-      RUSTDB_JOIN: db1
     ports:
       - 127.0.0.1:5434:5432
     volumes:

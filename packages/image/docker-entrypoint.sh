@@ -128,15 +128,51 @@ method() {
     esac
 }
 
+# Narrows the lines that trust the whole container. A proxy beside the server, whose clients may be anybody, speaks HTTP or
+# runs as another user, and must give a password.
+narrow_trust() {
+    sed -E 's/^((local (all|replication) all|host (all|replication) all (127\.0\.0\.1\/32|::1\/128))) trust$/\1 trust protocol=postgres owner=server\n\1 scram-sha-256/' "$@"
+}
+
 host_rules() {
     local socket loopback remote database
     socket=$(method "$_local_method") && loopback=$(method "$_loopback_method") &&
         remote=$(method "${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}") || exit
+    # A comment keeps narrow_trust from a line that the user has asked for.
+    [ "$_local_method" != trust ] && [ "$remote" != trust ] || socket+=' # for all users and protocols'
+    [ "$_loopback_method" != trust ] && [ "$remote" != trust ] || loopback+=' # for all users and protocols'
     for database in all replication; do
         printf '%s\n' "local $database all $socket" "host $database all 127.0.0.1/32 $loopback" \
             "host $database all ::1/128 $loopback"
-    done
+    done | narrow_trust
     echo "host all all all $remote"
+}
+
+# Sets _rules to the file with the host rules. In a cluster, pg_hba.conf is a link to the rules that the nodes share.
+choose_rules() {
+    local shared=$PGDATA/rustdb.cluster_hba.conf
+    _rules=$PGDATA/pg_hba.conf
+    if [ ! -e "$PGDATA/catalog.root" ]; then # The node joins a cluster, and gets its rules.
+        _rules=
+        return
+    fi
+    if [ ! -e "$_rules" ] && [ -s "$shared" ]; then
+        ln -sf "${shared##*/}" "$_rules"
+    elif [ ! -e "$_rules" ]; then # The data came from a server without rules.
+        read_initdb_arguments
+        host_rules >"$_run/pg_hba.conf"
+        cp --remove-destination "$_run/pg_hba.conf" "$_rules"
+    fi
+    # An earlier image has written the lines, unless the file is mounted. That can be neither edited nor moved.
+    if [ -w "$_rules" ] && ! mountpoint -q "$_rules" && ! grep -qx 'host all all all trust' "$_rules" &&
+        ! narrow_trust "$_rules" | cmp -s - "$_rules"; then
+        narrow_trust --in-place --follow-symlinks "$_rules"
+    fi
+    if [ -n "$RUSTDB_CLUSTER" ] && [ ! -L "$_rules" ] && ! mountpoint -q "$_rules" &&
+        { [ ! "$shared" -nt "$_rules" ] || cmp -s "$shared" "$_rules"; }; then
+        mv "$_rules" "$shared"
+        ln -s "${shared##*/}" "$_rules"
+    fi
 }
 
 demand_password() {
@@ -331,8 +367,17 @@ find_cluster() {
     [ -e "$PGDATA/rustdb.token" ] || initialise
 }
 
+# Without seeds, nothing tells a new cluster from a first node that has lost its volume. So that node waits for a second.
+begin_alone() {
+    if [ -n "$RUSTDB_CLUSTER" ]; then
+        mkdir -p "$PGDATA"
+        touch "$PGDATA/rustdb.unconfirmed"
+    fi
+    initialise
+}
+
 main() {
-    local rules joins=$RUSTDB_JOIN
+    local joins=$RUSTDB_JOIN
     [[ $1 != -* ]] || set -- postgres "$@"
     [ "${1:-postgres}" = postgres ] || exec "$@"
     case $2 in
@@ -352,15 +397,10 @@ main() {
     if [ -n "$RUSTDB_JOIN" ]; then
         fetch_token
     elif [ ! -e "$PGDATA/catalog.root" ] && [ ! -e "$PGDATA/rustdb.node" ]; then
-        if [ -n "$RUSTDB_SEEDS" ]; then find_cluster; else initialise; fi
+        if [ -n "$RUSTDB_SEEDS" ]; then find_cluster; else begin_alone; fi
     fi
-    rules=$PGDATA/pg_hba.conf
-    if [ ! -e "$rules" ]; then # The data came from a backup, or from another node.
-        rules=$_run/pg_hba.conf
-        read_initdb_arguments
-        host_rules >"$rules"
-    fi
-    serve_command "$rules"
+    choose_rules
+    serve_command "$_rules"
     [ -z "$RUSTDB_SEEDS" ] || [ ! -e "$PGDATA/rustdb.token" ] || joins=yes
     unset "${!POSTGRES_@}"
     exec "${_serve[@]}" --listen "$_listen" ${RUSTDB_CLUSTER:+--cluster "$RUSTDB_CLUSTER"} \

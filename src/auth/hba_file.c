@@ -13,12 +13,30 @@
 
 enum { RULES_BYTES_MAX = 16 << 20 };
 
+bool hba_follows_cluster(Str data_directory, Str hba_file, Budget *budget)
+{
+    struct stat named, copy;
+    StrBuf paths[2];
+    if (hba_file.len == 0) {
+        return true;
+    }
+    strbuf_init(&paths[0], budget);
+    strbuf_init(&paths[1], budget);
+    os_resolve_path(data_directory, hba_file, &paths[0]);
+    os_resolve_path(data_directory, STR_LIT(HBA_CLUSTER_FILE), &paths[1]);
+    const bool is_same = !paths[0].failed && !paths[1].failed && stat(paths[0].p, &named) == 0 &&
+                         stat(paths[1].p, &copy) == 0 && named.st_dev == copy.st_dev && named.st_ino == copy.st_ino;
+    strbuf_done(&paths[0]);
+    strbuf_done(&paths[1]);
+    return is_same;
+}
+
 void hba_locate(Str data_directory, Str hba_file, StrBuf *out)
 {
     struct stat facts;
     ASSERT(out->len == 0);
     os_resolve_path(data_directory, hba_file.len > 0 ? hba_file : STR_LIT(HBA_CLUSTER_FILE), out);
-    if (hba_file.len > 0 || out->failed) {
+    if (out->failed || !hba_follows_cluster(data_directory, hba_file, out->budget)) {
         return;
     }
     /* Rules that cannot be reached must not pass for no rules. */

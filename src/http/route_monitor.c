@@ -9,6 +9,7 @@
 #include "http/subscribe/subscription.h"
 #include "monitor/monitor.h"
 #include "os/net/cidr.h"
+#include "session/replica/founding.h"
 #include "session/stats/metrics.h"
 
 static Status answer_ok(HttpExchange *x)
@@ -31,6 +32,9 @@ static Status answer_ready(HttpExchange *x)
     Server *server = http_server(x);
     if (server_is_draining(server) || engine_state(server_engine(server), NULL) != ST_OK) {
         return http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    }
+    if (engine_is_unconfirmed(server_engine(server))) {
+        return http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, UNCONFIRMED_TEXT);
     }
     Str role = {0};
     TRY(http_parameter(x, "role", &role));

@@ -24,6 +24,7 @@
 #include "session/engine/engine_int.h"
 #include "session/foreign_command.h"
 #include "distributed/backup/backup.h"
+#include "session/engine/conf_check.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/backup_status.h"
@@ -238,7 +239,38 @@ static Status copy_file(Backup *b, const char *path, FileKind kind)
     return st == ST_OK ? send_or_seal(b, path, kind) : st;
 }
 
-/* Host rules and certificates are copied if their setting names a file inside the data directory by a relative path. */
+/*
+ * Sends the host rules that apply without hba_file. A restored server lacks the original's command line, so the rules
+ * that this names take their place.
+ */
+static Status copy_default_rules(Backup *b)
+{
+    ServerSettings *settings = engine_settings(b->r->session->engine);
+    const Str name = server_setting(settings, SETTING_hba_file).s;
+    const Str root = server_setting(settings, SETTING_data_directory).s;
+    StrBuf path;
+    if (server_setting_source(settings, SETTING_hba_file) != SETTING_FROM_COMMAND_LINE ||
+        hba_follows_cluster(root, name, b->cx->budget)) {
+        return copy_file(b, HBA_CLUSTER_FILE, OPTIONAL_FILE);
+    }
+    strbuf_init(&path, b->cx->budget);
+    strbuf_reset(&b->content);
+    hba_locate(root, name, &path);
+    const Status st =
+        path.failed ? ctx_nomem(b->cx, path.len) : hba_read(path.p, b->cx->budget, &b->content, b->cx->err);
+    strbuf_done(&path);
+    return st == ST_OK ? send_content(b, HBA_CLUSTER_FILE) : st;
+}
+
+/* Returns any other path as it is. */
+static Str relative_to_data_directory(const Backup *b, Str path)
+{
+    const Str root = server_setting(engine_settings(b->r->session->engine), SETTING_data_directory).s;
+    const bool is_inside = path.len > root.len && memcmp(path.p, root.p, root.len) == 0 && path.p[root.len] == '/';
+    return is_inside ? (Str){path.p + root.len + 1, path.len - root.len - 1} : path;
+}
+
+/* Host rules are copied if they lie in the data directory, and certificates if a relative path names them there. */
 static Status copy_configured_files(Backup *b)
 {
     static const SettingId ids[] = {SETTING_hba_file,    SETTING_ssl_cert_file, SETTING_ssl_key_file,
@@ -247,6 +279,9 @@ static Status copy_configured_files(Backup *b)
         char path[BACKUP_PATH_BYTES] = "";
         Str name = server_setting(engine_settings(b->r->session->engine), ids[i]).s;
         name = name.len > 2 && memcmp(name.p, "./", 2) == 0 ? (Str){name.p + 2, name.len - 2} : name;
+        if (ids[i] == SETTING_hba_file) {
+            name = relative_to_data_directory(b, name);
+        }
         if (name.len > 0 && backup_path_is_safe(name)) {
             const FileKind kind = ids[i] == SETTING_hba_file       ? OPTIONAL_FILE
                                   : ids[i] == SETTING_ssl_key_file ? TLS_KEY
@@ -281,7 +316,8 @@ static Status send_small_files(Backup *b)
     TRY(copy_file(b, HISTORY_FILE, OPTIONAL_FILE));
     TRY(copy_file(b, CONF_NAME, OPTIONAL_FILE));
     TRY(copy_file(b, AUTO_CONF_NAME, OPTIONAL_FILE));
-    TRY(copy_file(b, HBA_CLUSTER_FILE, OPTIONAL_FILE));
+    TRY(copy_file(b, TOLERATED_FILE, OPTIONAL_FILE));
+    TRY(copy_default_rules(b));
     TRY(copy_configured_files(b));
     TRY(b->seals_secrets ? send_secrets(b) : ST_OK);
     TRY(send_keyring(b)); /* afterwards, so that it has their key */

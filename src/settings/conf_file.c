@@ -3,6 +3,7 @@
  */
 #include "settings/conf_file.h"
 
+#include "settings/refused.h"
 #include "settings/scope.h"
 #include "settings/value.h"
 
@@ -88,7 +89,7 @@ void conf_locate(const ConfReader *r, Error *err)
 
 /* ---- writing ---- */
 
-static void write_line(Str name, Str value, StrBuf *out)
+void conf_write_line(Str name, Str value, StrBuf *out)
 {
     strbuf_append(out, name.p, name.len);
     strbuf_puts(out, " = '");
@@ -116,7 +117,7 @@ static Status copy_others(Str before, SettingId id, StrBuf *out, Error *err)
     strbuf_init(&value, out->budget);
     while ((st = conf_next(&r, err, &name, &value)) == ST_OK) {
         if (id != SETTING_COUNT ? setting_find(name) != id : !setting_is_shared(setting_find(name))) {
-            write_line(name, strbuf_str(&value), out);
+            conf_write_line(name, strbuf_str(&value), out);
         }
     }
     strbuf_done(&value);
@@ -135,7 +136,7 @@ Status auto_conf_change(Str before, SettingId id, Str value, StrBuf *out, Error 
     auto_conf_empty(out);
     const Status st = copy_others(before, id, out, err);
     if (value.p != NULL) {
-        write_line(str_from(setting_defs[id].name), value, out);
+        conf_write_line(str_from(setting_defs[id].name), value, out);
     }
     return st == ST_OK && out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : st;
 }
@@ -154,6 +155,10 @@ Status conf_check_value(SettingId id, Str text, Budget *budget, Error *err)
     strbuf_init(&canonical, budget);
     const Status st = setting_read(&setting_defs[id], text, &canonical, err, &value);
     strbuf_done(&canonical);
+    if (st == ST_INVALID_PARAMETER_VALUE && setting_safe_value(id) != NULL) {
+        err_clear(err);
+        return ST_OK;
+    }
     return st;
 }
 

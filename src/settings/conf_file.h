@@ -42,8 +42,10 @@ STATUS auto_conf_reset_shared(Str before, StrBuf *out, Error *err);
  * or that this machine would refuse.
  */
 void conf_copy_shared(Str from, Str own, ConfQuotes quotes, StrBuf *out);
-/* Checks a value as reading it from a file would. */
+/* Checks a value of another node. It accepts one for which the loader has a safe value (refused.h). */
 STATUS conf_check_value(SettingId id, Str text, Budget *budget, Error *err);
+/* Appends a line of rustdb.auto.conf. */
+void conf_write_line(Str name, Str value, StrBuf *out);
 /* Appends the text of a file that sets nothing. */
 void auto_conf_empty(StrBuf *out);
 

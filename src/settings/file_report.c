@@ -7,6 +7,7 @@
 #include "base/text/scrub.h"
 #include "base/try.h"
 #include "settings/conf_file.h"
+#include "settings/refused.h"
 #include "settings/value.h"
 
 static const char NOT_APPLIED[] = "setting could not be applied";
@@ -54,9 +55,7 @@ static Status read_value(Report *r, SettingId id, Str text, SettingValue *out_va
     Error ignored;
     err_clear(&ignored);
     strbuf_reset(&r->canonical);
-    return setting_defs[id].context == SETTING_INTERNAL
-               ? ST_CANT_CHANGE_RUNTIME_PARAM
-               : setting_read(&setting_defs[id], text, &r->canonical, &ignored, out_value);
+    return server_setting_read(r->settings, id, text, SETTING_FROM_FILE, &r->canonical, &ignored, out_value);
 }
 
 /* Of the line that will be the next row. */
@@ -76,9 +75,9 @@ static Status judge(Report *r, Str name, FileSetting *row)
         return ST_OK;
     }
     row->error = id != SETTING_COUNT ? NOT_APPLIED : "unrecognized configuration parameter";
-    /* A reload passes over a value that the server cannot honour, and over what the command line has set. */
+    /* A reload passes over some values (refused.h), and over what the command line has set. */
     r->fails |= id == SETTING_COUNT ||
-                (st != ST_FEATURE_NOT_SUPPORTED && server_setting_source(r->settings, id) != SETTING_FROM_COMMAND_LINE);
+                (!setting_was_lenient(id, st) && server_setting_source(r->settings, id) != SETTING_FROM_COMMAND_LINE);
     return ST_OK;
 }
 

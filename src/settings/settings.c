@@ -20,6 +20,7 @@
 #include "settings/copies.h"
 #include "settings/defaults.h"
 #include "settings/pending.h"
+#include "settings/refused.h"
 #include "settings/undo.h"
 #include "settings/value.h"
 
@@ -39,6 +40,8 @@ struct ServerSettings {
     Values *newest; /* of all that have been in use */
     Arena strings;
     bool defaults_to_auto;
+    SettingCanonicalizer *canonicalize; /* may be NULL */
+    void *canonicalize_arg;
     _Atomic int64_t automatic[SETTING_COUNT]; /* what auto comes to; relaxed, as it publishes nothing */
 };
 
@@ -51,19 +54,46 @@ static Status keep_string(ServerSettings *s, SettingValue *v, Error *err)
     return v->s.p != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
-static Status set_value(ServerSettings *s, Values *values, SettingId id, Str text, Error *err)
+void server_settings_set_canonicalizer(ServerSettings *s, SettingCanonicalizer *fn, void *arg)
+{
+    s->canonicalize = fn;
+    s->canonicalize_arg = arg;
+}
+
+Status server_setting_read(ServerSettings *s, SettingId id, Str text, SettingSource source, StrBuf *canonical,
+                           Error *err, SettingValue *out_value)
+{
+    char room[SETTING_CANONICAL_BYTES];
+    ASSERT(id < SETTING_COUNT);
+    if (source != SETTING_FROM_DEFAULT) {
+        TRY(setting_check_source(id, source, err));
+    }
+    if (source != SETTING_FROM_DEFAULT && s->canonicalize != NULL) {
+        TRY(s->canonicalize(s->canonicalize_arg, id, &text, room, err));
+    }
+    TRY(setting_read(&setting_defs[id], text, canonical, err, out_value));
+    if (out_value->s.p == room) {
+        strbuf_reset(canonical);
+        strbuf_append(canonical, room, out_value->s.len);
+        out_value->s = strbuf_str(canonical);
+    }
+    return canonical->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+}
+
+static Status set_value(ServerSettings *s, Values *values, SettingId id, Str text, SettingSource source, Error *err)
 {
     StrBuf canonical;
     SettingValue v;
     const SettingDef *d = &setting_defs[id];
     strbuf_init(&canonical, s->budget);
     strbuf_append(&canonical, values->v[id].s.p, values->v[id].s.len);
-    Status st = setting_read(d, text, &canonical, err, &v);
+    Status st = server_setting_read(s, id, text, source, &canonical, err, &v);
     if (st == ST_OK && d->type == SETTING_STRING) {
         st = keep_string(s, &v, err);
     }
     if (st == ST_OK) {
         values->v[id] = v;
+        values->source[id] = (uint8_t)source;
     }
     strbuf_done(&canonical);
     return st;
@@ -86,7 +116,7 @@ Status server_settings_new(Budget *budget, Error *err, ServerSettings **out)
     Status st = ST_OK;
     for (unsigned i = 0; i < SETTING_COUNT && st == ST_OK; i++) {
         if (setting_defs[i].boot != NULL) {
-            st = set_value(s, values, (SettingId)i, str_from(setting_defs[i].boot), err);
+            st = set_value(s, values, (SettingId)i, str_from(setting_defs[i].boot), SETTING_FROM_DEFAULT, err);
         }
     }
     if (st != ST_OK) {
@@ -116,22 +146,16 @@ static Status unrecognized(Str name, Error *err)
     return err_set(err, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%.*s\"", (int)name.len, name.p);
 }
 
-/* For the server: everything but what is fixed in the program. */
 static Status server_set(ServerSettings *s, Values *values, Str name, Str value, SettingSource source, Error *err)
 {
     SettingId id = setting_find(name);
     if (id == SETTING_COUNT) {
         return unrecognized(name, err);
     }
-    if (setting_defs[id].context == SETTING_INTERNAL) {
-        return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed", setting_defs[id].name);
-    }
     if (source < values->source[id]) {
         return ST_OK; /* the command line stands above the file */
     }
-    Status st = set_value(s, values, id, value, err);
-    values->source[id] = st == ST_OK ? (uint8_t)source : values->source[id];
-    return st;
+    return set_value(s, values, id, value, source, err);
 }
 
 SettingSource server_setting_source(ServerSettings *s, SettingId id)
@@ -190,7 +214,7 @@ static Status forget_files(ServerSettings *s, Values *values, Error *err)
         if (values->source[i] == SETTING_FROM_FILE) {
             values->v[i] = (SettingValue){0};
             values->source[i] = SETTING_FROM_DEFAULT;
-            st = boot != NULL ? set_value(s, values, (SettingId)i, str_from(boot), err) : ST_OK;
+            st = boot != NULL ? set_value(s, values, (SettingId)i, str_from(boot), SETTING_FROM_DEFAULT, err) : ST_OK;
         }
     }
     return st;
@@ -202,6 +226,25 @@ typedef struct Loading {
     void *arg;
 } Loading;
 
+/* Goes on after a line whose value is refused, as settings/refused.h describes. */
+static Status pass_over(ServerSettings *s, Values *values, const ConfReader *line, SettingId id, const Loading *how,
+                        Error *err)
+{
+    const char *safe = setting_safe_value(id);
+    if (how->skipped != NULL) {
+        conf_locate(line, err);
+        how->skipped(how->arg, setting_defs[id].name, err);
+    }
+    err_clear(err);
+    if (how->reload) {
+        const Values *before = atomic_load(&s->values);
+        values->v[id] = before->v[id];
+        values->source[id] = before->source[id];
+        return ST_OK;
+    }
+    return safe != NULL ? set_value(s, values, id, str_from(safe), SETTING_FROM_FILE, err) : ST_OK;
+}
+
 static Status apply_file(ServerSettings *s, Values *values, ConfReader r, const Loading *how, Error *err)
 {
     StrBuf value;
@@ -210,13 +253,11 @@ static Status apply_file(ServerSettings *s, Values *values, ConfReader r, const 
     strbuf_init(&value, s->budget);
     while ((st = conf_next(&r, err, &name, &value)) == ST_OK) {
         st = server_set(s, values, name, strbuf_str(&value), SETTING_FROM_FILE, err);
-        if (st == ST_FEATURE_NOT_SUPPORTED) {
-            if (how->skipped != NULL) {
-                conf_locate(&r, err);
-                how->skipped(how->arg, setting_defs[setting_find(name)].name, err);
-            }
-            err_clear(err);
-        } else if (st != ST_OK) {
+        const SettingId id = setting_find(name);
+        if (st != ST_OK && id != SETTING_COUNT && setting_was_lenient(id, st)) {
+            st = pass_over(s, values, &r, id, how, err);
+        }
+        if (st != ST_OK) {
             break;
         }
     }

@@ -8,6 +8,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/try.h"
+#include "settings/refused.h"
 #include "settings/value.h"
 
 const SettingDef setting_defs[SETTING_COUNT] = {
@@ -265,7 +267,9 @@ Status setting_read(const SettingDef *d, Str text, StrBuf *canonical, Error *err
         }
         out->i = on;
         return setting_supported(d, text, out, err);
-    case SETTING_INTEGER: return read_integer(d, text, err, out);
+    case SETTING_INTEGER:
+        TRY(read_integer(d, text, err, out));
+        return setting_check_unit((SettingId)(d - setting_defs), text, err);
     case SETTING_REAL: return read_real(d, text, err, out);
     case SETTING_ENUM: {
         Status st = read_enum(d, text, err, out);

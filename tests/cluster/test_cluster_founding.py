@@ -14,7 +14,8 @@ import sys
 import tempfile
 
 import tap
-from cluster import Cluster, wait_until
+from cluster import Cluster, Node, wait_until
+from logins import sqlstate_of
 
 PROGRAM = os.path.abspath(sys.argv[1])
 REFUSAL = "a cluster already has a node at"
@@ -50,6 +51,20 @@ def a_first_node_without_its_directory_founds_no_second_cluster():
         assert first.start().role()
 
 
+def a_cluster_on_an_empty_directory_takes_writes_once_it_is_confirmed():
+    with Node(PROGRAM, peer_host="127.0.0.1") as node:
+        for _ in range(2):
+            for write in "CREATE TABLE t ()", "SELECT lo_create(0)", "CREATE ROLE app":
+                assert sqlstate_of(node.rows, write) == "25006", write
+            assert node.rows("SHOW transaction_read_only") == [("on",)] and not node.is_ready()
+            node.kill()
+            node.start()
+        assert [node.rows("SELECT rustdb_confirm_cluster()") for _ in range(2)] == [[("t",)], [("f",)]]
+        node.kill()
+        node.start().rows("CREATE TABLE t ()")
+        wait_until(node.is_ready, "readiness")
+
+
 def the_keys_of_an_encrypted_node_are_sealed():
     def identity(node):
         return pathlib.Path(node.data, "rustdb.node").read_bytes()
@@ -83,4 +98,5 @@ def the_keys_of_an_encrypted_node_are_sealed():
             assert second.start().rows("SELECT count(*) FROM rustdb_nodes") == [("2",)]
 
 
-tap.run(a_first_node_without_its_directory_founds_no_second_cluster, the_keys_of_an_encrypted_node_are_sealed)
+tap.run(a_cluster_on_an_empty_directory_takes_writes_once_it_is_confirmed,
+        a_first_node_without_its_directory_founds_no_second_cluster, the_keys_of_an_encrypted_node_are_sealed)

@@ -186,12 +186,11 @@ def rules_of_one_node_stay_there():
         edit(first, "own_rules", text)
         wait_until(lambda: first.log().count(notice) > before, "the edit")
         alter(first)
-        return pathlib.Path(second.data, COPY).read_text() == rules("cy")
-    alter(first, "set compatibility_level = '0.4'")
-    all_show("compatibility_level", "0.4")
-    assert stays(rules("ann"))
-    alter(first, "reset compatibility_level")
-    assert stays(rules("bob")) and stays(rules("cy"))
+        return pathlib.Path(second.data, COPY).read_text() == rules(shared)
+    for shared, own in ("ann", "bob"), ("cy", "cy"):  # before each edit, the first node's rules are not the cluster's
+        edit(third, COPY, rules(shared))
+        wait_until(lambda: rejects(second, shared), "other rules")
+        assert stays(rules(own))
 
 
 def an_operator_undoes_a_lockout():

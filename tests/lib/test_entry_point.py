@@ -13,6 +13,7 @@ import tempfile
 import time
 
 import tap
+from answers import wait_until
 from server import free_port
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -154,12 +155,45 @@ def a_node_joins_by_its_variables():
     second = Container(POSTGRES_PASSWORD="x", RUSTDB_CLUSTER=f"127.0.0.1:{free_port()}",
                        RUSTDB_JOIN=f"127.0.0.1:{first.port}")
     (first.scripts / "1.sql").write_text("create table t as select 7")
-    with first.running(), second.running():
-        assert second.ask("select *, (select count(*) from rustdb_nodes) from t") == "7|2"
+    with first.running():
+        assert "not confirmed" in first.ask("insert into t values (8)")  # it might have lost its volume
+        with second.running():
+            assert second.ask("select *, (select count(*) from rustdb_nodes) from t") == "7|2"
+            edited = first.run("sed", "-i", "1i host all ann all reject", first.data / "pg_hba.conf")
+            assert edited.returncode == 0 and first.ask("select pg_reload_conf()") == "t"
+            wait_until(lambda: "rejects" in second.ask("", "ann", PGOPTIONS="-ccluster_route=local"), "the rule")
+
+
+def a_proxy_needs_the_password():
+    def over_http(login):
+        return c.run("curl", "-s", "--noproxy", "*", "-u", login, "-d", "select 6 * 7",
+                     f"127.0.0.1:{c.port}/query").stdout
+
+    c = Container(POSTGRES_PASSWORD="x")
+    for _ in range(2):
+        with c.running():
+            assert c.ask("select 1") == "1" and "28P01" in over_http("postgres:") and "42" in over_http("postgres:x")
+            if PLAIN_USER:
+                other = subprocess.run(["psql", "-Xw", "-h", "127.0.0.1", "-p", c.port, "-U", "postgres", "-c", ""],
+                                       capture_output=True, text=True, user=1, cwd="/", env={"PATH": "/usr/bin"})
+                assert "no password supplied" in other.stderr, other.stderr
+        (c.data / "pg_hba.conf").write_text(  # as the image of release 0.6 has written it
+            "local all all trust\nhost all all 127.0.0.1/32 trust\nhost all all all scram-sha-256\n")
+
+
+def a_backup_keeps_the_host_rules():
+    c, restored = Container(POSTGRES_PASSWORD="x"), Container()
+    (c.scripts / "1.sh").write_text("""sed -i '1i host all ann all reject' "$PGDATA/pg_hba.conf" """)
+    with c.running():
+        done = c.run("pg_basebackup", "-h", c.folder, "-U", "postgres", "-c", "fast", "-D", restored.data)
+        assert done.returncode == 0, done.stdout
+    with restored.running():
+        assert "rejects" in restored.ask("select 1", "ann")
 
 
 with TOP:
     tap.run(the_first_start_follows_variables_and_scripts_and_later_ones_do_not,
             scripts_locales_and_zones_work_as_in_the_image_of_postgres,
             what_cannot_work_is_refused_and_leaves_the_volume_usable, a_volume_of_postgres_is_refused,
-            a_failed_script_is_not_forgotten, a_node_joins_by_its_variables)
+            a_failed_script_is_not_forgotten, a_node_joins_by_its_variables, a_proxy_needs_the_password,
+            a_backup_keeps_the_host_rules)

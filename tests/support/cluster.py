@@ -98,6 +98,11 @@ class Node(Server):
     def is_ready(self, query=""):
         return self.page("/ready" + query) is not None
 
+    def confirm(self):
+        """Lets the only node of a new cluster take writes. The programs of earlier releases need no call."""
+        if self.rows("SELECT FROM pg_proc WHERE proname = 'rustdb_confirm_cluster'"):
+            self.rows("SELECT rustdb_confirm_cluster()")
+
     def node_id(self):
         """It names the route, so that a drained node answers too."""
         (number,), = self.rows(f"SELECT id FROM rustdb_nodes WHERE address = '{self.address}'", cluster_route="leader")
@@ -184,6 +189,8 @@ class Cluster:
         try:
             self.new_node(data=self.first).start()
             self.leader()
+            if self.size == 1 and self.first is None:
+                self.nodes[0].confirm()
             joining = [self.invite() for _ in range(self.size - 1)]
             for node in joining:
                 node.start()

@@ -166,17 +166,6 @@ def secrets_are_sealed_and_come_back():
                 assert {name: copy.path(name).read_bytes() for name in secrets} == secrets
 
 
-def a_retention_without_a_unit_gets_a_warning():
-    with Archiving(PROGRAM, "--set", "backup_full_interval=7").start() as s:
-        c, warnings = s.connect(), []
-        c.on_notice = warnings.append
-        for value in "0", "'14d'", "'14 s'", "14":
-            c.query(f"alter system set backup_retention = {value}")
-        assert len(warnings) == 1 and "means 14 seconds" in str(warnings[0]), warnings
-        s.configure()
-        wait_until(lambda: "means 14 seconds" in s.log() and "means 7 seconds" in s.log())
-
-
 def clock_of(s):
     """Returns a function that puts the server's clock so many days ahead. To be called before it starts."""
     preload = pathlib.Path(PROGRAM).resolve().parent / "tests/isolation/machine_faults.so"
@@ -261,4 +250,4 @@ def backups_outlast_a_clock_that_was_ahead():
 tap.run(backups_outlast_a_clock_that_was_ahead, a_wrong_clock_fails_a_restore_of_groups,
         the_span_follows_damage_and_its_repair, an_archive_that_takes_no_log_and_damaged_hashes_are_shown,
         the_log_of_each_group_counts, a_trial_changes_nothing_and_finds_a_bad_page, secrets_are_sealed_and_come_back,
-        a_retention_without_a_unit_gets_a_warning, an_archive_file_with_a_wrong_time_proves_nothing)
+        an_archive_file_with_a_wrong_time_proves_nothing)

@@ -182,6 +182,7 @@ def a_node_of_a_cluster_opens_its_files_again():
             return node.rows("insert into t values ('later') returning 1")
 
     with node:
+        node.confirm()
         node.rows("create extension pg_cron; create table t (a text)")
         for job in CHECKPOINTS:
             node.rows(f"select cron.schedule('1 seconds', $job${job}$job$)")

@@ -68,10 +68,9 @@ def values_that_cannot_be_honoured_are_refused():
                 continue
             in_file.append(name)
         before = [one(connection, f"SHOW {name}") for name in in_file]
-        server.stop()
         lines = "".join(f"{name} = '{other_values(name)[0]}'\n" for name in in_file)
         pathlib.Path(server.data, "rustdb.conf").write_text(lines, encoding="ascii")
-        connection = server.start().connect()
+        connection.query("SELECT pg_reload_conf()")
         assert in_file and before == [one(connection, f"SHOW {name}") for name in in_file]
         assert all(f'setting "{name}" to' in server.log() for name in in_file), server.log()
         connection.query("SET session_preload_libraries = auto_explain, 'PLpgSQL'")

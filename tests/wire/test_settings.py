@@ -288,18 +288,6 @@ def expect_zone(connection, name, noon):
     assert shown == (name, b"2020-01-01 " + noon), shown
 
 
-def an_unknown_time_zone_is_warned_of():
-    with server.Server(PROGRAM, "--set", "timezone=Europe/Berln") as s:
-        assert 'TimeZone "Europe/Berln" names no time zone' in s.log()
-        c = s.connect()
-        c.query("BEGIN; SET LOCAL TimeZone = 'America/New_York'")
-        expect_zone(c, b"America/New_York", b"07:00:00-05")
-        c.query("COMMIT")
-        expect_zone(c, b"Europe/Berln", b"12:00:00+00")
-    with server.Server(PROGRAM, "--set", "timezone=Europe/Berlin") as s:
-        assert not s.has_warned()
-
-
 def a_number_as_time_zone_means_hours_east_in_every_source():
     with server.Server(PROGRAM, "--set", "timezone=2") as s:
         expect_zone(s.connect(), b"<+02>-02", b"14:00:00+02")
@@ -343,5 +331,5 @@ def lists_take_several_arguments():
 
 
 tap.run(the_later_source_counts, the_host_rules_are_shown, binary_cursors_give_binary_rows, sockets_are_kept_alive, passwords_stay_secret, a_password_ends_trust, a_password_from_the_start, a_first_start_that_was_cut_off, the_log_tells,
-        the_log_as_json, an_unknown_time_zone_is_warned_of, a_number_as_time_zone_means_hours_east_in_every_source,
+        the_log_as_json, a_number_as_time_zone_means_hours_east_in_every_source,
         a_time_zone_may_be_an_interval_as_postgresql_dumps_it, lists_take_several_arguments)

@@ -10,6 +10,7 @@
 #include "base/minmax.h"
 #include "base/try.h"
 #include "os/tree.h"
+#include "session/engine/conf_check.h"
 #include "session/engine/format.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
@@ -24,8 +25,8 @@ enum { CHUNK_BYTES = 1 << 20, SECTOR_BYTES = 4096, NAME_BYTES = 320 };
 
 /* What a repair copies and replaces. */
 static const char *const names[] = {
-    "catalog.root", "control",       "data",           "doublewrite", KEYRING_FILE, AUTO_CONF_NAME,
-    CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",         "history",    ENTRY_DISSOLVED_FILE,
+    "catalog.root",  "control",        "data", "doublewrite", KEYRING_FILE,         AUTO_CONF_NAME, CONF_NAME,
+    "rustdb.secret", "rustdb.version", "wal",  "history",     ENTRY_DISSOLVED_FILE, TOLERATED_FILE,
 };
 
 /* Only recovery to its label makes the files of a backup fit each other. */

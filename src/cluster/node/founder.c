@@ -7,11 +7,14 @@
  *
  *   rustdb.founder   "alone", or "called" after such a call; the node then refuses to start until the file is removed
  *
+ * Silence proves nothing, so a founder without data also waits for the operator (session/replica/founding.h).
+ *
  * A caller proves nothing. Once the cluster has data, only one that says it is a member counts, not a failed handshake as such.
  * A call for another HOST:PORT never counts (peer/server_name.h).
  */
 #include "base/try.h"
 #include "cluster/node/node_int.h"
+#include "session/replica/founding.h"
 
 #define FOUNDER_FILE "rustdb.founder"
 #define ALONE "alone\n"
@@ -45,6 +48,11 @@ Status founder_listen(Ctx *cx, ClusterNode *node)
         os_sleep_us(LOOK_EVERY_US);
         const PeerStats calls = peers_stats(node->peers);
         TRY(calls.foreign_members + calls.distrusted > 0 ? refuse(node, false, cx->err) : ST_OK);
+    }
+    bool has_data = false;
+    TRY(vfs_exists(node->vfs, "catalog.root", cx->err, &has_data));
+    if (!has_data) {
+        TRY(node_write_file(node->vfs, UNCONFIRMED_FILE, STR_LIT(""), cx->err));
     }
     return node_write_file(node->vfs, FOUNDER_FILE, STR_LIT(ALONE), cx->err);
 }

@@ -9,9 +9,8 @@
 #include "auth/hba.h"
 #include "base/text/text_file.h"
 #include "base/try.h"
-#include "session/engine/defaults.h"
+#include "session/engine/conf_check.h"
 #include "session/engine/engine_int.h"
-#include "settings/compatibility.h"
 #include "settings/conf_file.h"
 #include "settings/scope.h"
 #include "settings/value.h"
@@ -52,8 +51,12 @@ static Status read_file(Ctx *cx, const ConfigFiles *f, const char *name, Str *ou
 
 static Status write_file(Ctx *cx, ConfigFiles *f, const char *name, Str text)
 {
-    if (text.len > DIRECTORY_FILE_BYTES_MAX && strcmp(name, HBA_CLUSTER_FILE) != 0) {
+    const bool has_settings = strcmp(name, HBA_CLUSTER_FILE) != 0;
+    if (has_settings && text.len > DIRECTORY_FILE_BYTES_MAX) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" would be too large", name);
+    }
+    if (has_settings) {
+        TRY(conf_check_tolerate_locked(f->engine, name, text, cx->err)); /* C3 */
     }
     TRY(directory_write(f->engine->vfs, name, text, cx->err));
     f->has_changed = true;
@@ -155,9 +158,11 @@ uint64_t config_rules_digest(Str rules)
     return digest;
 }
 
+/* Returns the empty string if the node follows the cluster's copy. */
 static Str own_rules_name(const ConfigFiles *f)
 {
-    return server_setting(f->engine->settings, SETTING_hba_file).s;
+    const Str name = server_setting(f->engine->settings, SETTING_hba_file).s;
+    return hba_follows_cluster(str_from(vfs_root(f->engine->vfs)), name, &f->engine->budget) ? STR_LIT("") : name;
 }
 
 static Status read_own_rules(Ctx *cx, const ConfigFiles *f, Str *out_text)
@@ -267,26 +272,19 @@ static bool had_rules_of_cluster(const ConfigFiles *f, const ConfigRows *rows)
 }
 
 /* C7 */
-static Status edit_is_shared(Ctx *cx, const ConfigFiles *f, const ConfigRows *rows, bool *out_is_shared)
+static bool edit_is_shared(const ConfigFiles *f, const ConfigRows *rows)
 {
-    const SettingId id = SETTING_compatibility_level;
     if (own_rules_name(f).len == 0) { /* A lost file must not open the other nodes. */
         const ConfigRow *row = config_find(rows, CONFIG_RULES, "");
-        *out_is_shared = f->has_rules_file || (row != NULL && row->node == f->self);
-        return ST_OK;
+        return f->has_rules_file || (row != NULL && row->node == f->self);
     }
-    int64_t level = server_setting(f->engine->settings, id).i;
-    if (server_setting_source(f->engine->settings, id) == SETTING_FROM_DEFAULT) {
-        TRY(engine_read_default(cx, f->engine, id, &level));
-    }
-    *out_is_shared = level_number_has_behavior(level, BEHAVIOR_shared_hba_file) && had_rules_of_cluster(f, rows);
-    return ST_OK;
+    return had_rules_of_cluster(f, rows);
 }
 
 Status config_files_find_edit(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, ConfigRow *out_edit)
 {
     const ConfigRow *row = config_find(rows, CONFIG_RULES, "");
-    bool are_valid = false, is_shared = false;
+    bool are_valid = false;
     TRY(refresh_rules(cx, f, &are_valid));
     const Str text = strbuf_str(&f->rules);
     const uint64_t digest = config_rules_digest(text);
@@ -294,8 +292,7 @@ Status config_files_find_edit(Ctx *cx, ConfigFiles *f, const ConfigRows *rows, C
     if (!are_valid || digest == f->state.rules_digest) {
         return ST_OK;
     }
-    TRY(edit_is_shared(cx, f, rows, &is_shared));
-    if (!is_shared) {
+    if (!edit_is_shared(f, rows)) {
         log_line(f->engine->log, LOG_NOTICE, "the host rules have changed on this node only");
     } else if (text.len > CONFIG_VALUE_BYTES_MAX) {
         log_line(f->engine->log, LOG_WARNING, "the host rules are too long to be given to the other nodes");

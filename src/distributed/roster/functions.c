@@ -9,6 +9,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "distributed/config/report.h"
 #include "distributed/database_move/database_move.h"
+#include "session/replica/founding.h"
 #include "session/audit/audit.h"
 #include "session/cluster/group_ops.h"
 #include "distributed/roster/cluster_sql.h"
@@ -171,7 +172,16 @@ CLUSTER_FN(add_node)
     Status st = call->cluster->manager->invite(call->cluster->manager_arg, cx, address, lifetime_us, &token);
     st = st == ST_OK ? return_text(call, &token) : st;
     strbuf_done(&token);
-    return st;
+    return st == ST_OK ? engine_confirm_cluster(call->s->engine, cx->err) : st;
+}
+
+CLUSTER_FN(confirm_cluster)
+{
+    TRY(session_must_be_superuser(call->s, "must be superuser to confirm a cluster"));
+    TRY(must_be_in_cluster(call));
+    TRY(begin_order(call, "cluster"));
+    *(uint8_t *)vec_at(call->out, call->row) = engine_is_unconfirmed(call->s->engine);
+    return engine_confirm_cluster(call->s->engine, call->fx->cx->err);
 }
 
 static Status order(const Call *call, JobKind kind)
@@ -521,6 +531,7 @@ Status cluster_sql_register(Registry *registry, Error *err)
 {
     static const KernelDef kernels[] = {
         {.src = "rustdb_add_node", .kernel = add_node},
+        {.src = "rustdb_confirm_cluster", .kernel = confirm_cluster},
         {.src = "rustdb_drain_node", .kernel = drain_node},
         {.src = "rustdb_remove_node", .kernel = remove_node},
         {.src = "rustdb_switchover", .kernel = switchover},

@@ -129,10 +129,6 @@ static Status configure(Ctx *cx, Engine *e)
     S3Config s3 = s3_config_of_settings(e->settings, "");
     s3.directory = name_archive(e, named, &directory);
     strbuf_append(&command, line.p, s3_is_address(named) ? 0 : line.len);
-    if ((named.len == 0 || s3_is_address(named)) && line.len > 0 && e->serves) {
-        log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is %s",
-                 named.len == 0 ? "not set" : "a bucket");
-    }
     const bool is_further = e->links != NULL && e->links->here != GROUP_HOME;
     const ArchiverConfig config = {.directory = directory.p,
                                    .command = command.p,

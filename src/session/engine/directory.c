@@ -5,6 +5,7 @@
  *   rustdb.version  a number: the format of everything here; the first file that is written, also by an upgrade
  *   rustdb.conf     settings, for people to edit
  *   rustdb.auto.conf  settings that ALTER SYSTEM has written; may be missing
+ *   rustdb.tolerated  what an earlier release has left in the configuration (conf_check.h); usually missing
  *   temp/           spill files, of no use after a restart
  */
 #include <stdio.h>
@@ -17,6 +18,7 @@
 #include "session/engine/format.h"
 #include "session/replica/engine_cluster.h"
 #include "settings/conf_file.h"
+#include "settings/refused.h"
 #include "settings/value.h"
 
 static const char lock_name[] = "rustdb.lock", version_name[] = "rustdb.version", conf_name[] = "rustdb.conf";
@@ -252,7 +254,7 @@ static Status write_conf(Engine *e, bool is_new, Error *err)
         bool headed = false;
         for (unsigned k = i; first && k < SETTING_COUNT; k++) {
             const SettingDef *d = &setting_defs[k];
-            if (strcmp(d->category, category) == 0 && d->context != SETTING_INTERNAL && !d->inert && d->boot != NULL) {
+            if (strcmp(d->category, category) == 0 && !setting_has_no_place_in_file((SettingId)k) && !d->inert && d->boot != NULL) {
                 if (!headed) {
                     strbuf_printf(&sb, "\n# ---- %s ----\n", category);
                     headed = true;

@@ -25,12 +25,13 @@
 #include "session/cluster/config_ops.h"
 #include "session/cluster/distribution.h"
 #include "session/engine/archiving.h"
+#include "session/engine/conf_check.h"
 #include "session/engine/paused_work.h"
 #include "session/feed/engine_feed.h"
 #include "session/log/server_log.h"
 #include "session/replica/replica_int.h"
 #include "session/plan_cache/shared_plans.h"
-#include "settings/bare_time.h"
+#include "session/settings/zone.h"
 #include "settings/compatibility.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
@@ -77,7 +78,7 @@ Status engine_setting_text(Engine *e, const char *name, StrBuf *out)
 static void log_skipped(void *arg, const char *name, const Error *refusal)
 {
     if (refusal != NULL) {
-        log_error(arg, LOG_WARNING, refusal, "this line of rustdb.conf is not applied");
+        log_error(arg, LOG_WARNING, refusal, "this line is not applied, and the parameter keeps its value");
     } else {
         log_line(arg, LOG_WARNING, "parameter \"%s\" cannot be changed without restarting the server", name);
     }
@@ -103,12 +104,8 @@ static Status read_conf(Engine *e, bool reload, Error *err)
     strbuf_init(&altered, &e->budget);
     Status st = engine_read_conf_files(e, &conf, &altered, err);
     if (st == ST_OK) {
-        st = server_settings_load(e->settings, strbuf_str(&conf), strbuf_str(&altered), reload, log_skipped, e->log,
-                                  err);
-    }
-    if (st == ST_OK && e->serves) {
-        bare_time_log_file(e->log, &e->budget, strbuf_str(&conf), CONF_QUOTES_ESCAPED);
-        bare_time_log_file(e->log, &e->budget, strbuf_str(&altered), CONF_QUOTES_DOUBLED);
+        st = server_settings_load(e->settings, strbuf_str(&conf), strbuf_str(&altered), reload,
+                                  reload ? log_skipped : NULL, e->log, err); /* conf_check_at_start does the rest */
     }
     strbuf_done(&conf);
     strbuf_done(&altered);
@@ -150,18 +147,6 @@ static void apply_settings(Engine *e)
                           memory_order_relaxed); /* relaxed: shown, no more */
 }
 
-/* It is no error, because earlier releases started with such a value. */
-static void warn_of_unknown_zone(Engine *e)
-{
-    const Str name = server_setting(e->settings, SETTING_TimeZone).s;
-    const TimeZone *zone = NULL;
-    TimeZone room;
-    if (tz_find(e->zones, name, NULL, &room, &zone) == ST_OK && zone == NULL) {
-        log_line(e->log, LOG_WARNING, "TimeZone \"%.*s\" names no time zone, so sessions use UTC", (int)name.len,
-                 name.p);
-    }
-}
-
 void engine_reload(Engine *e)
 {
     Error err;
@@ -170,7 +155,7 @@ void engine_reload(Engine *e)
     Status st = read_conf(e, true, &err);
     if (st == ST_OK) {
         engine_configure_log(e);
-        warn_of_unknown_zone(e);
+        conf_check_at_reload_locked(e);
         governor_reload(e->governor);
         archiving_reload(e);
         follow_max_connections(e);
@@ -214,12 +199,12 @@ static Status load_settings(Engine *e, const EngineOptions *o, Error *err)
         server_settings_default_to_auto(e->settings);
     }
     if (st == ST_OK) {
+        server_settings_set_canonicalizer(e->settings, zone_canonical, e);
         st = read_conf(e, false, err);
     }
     for (uint32_t i = 0; st == ST_OK && i < o->n_settings; i++) {
         st = server_setting_set(e->settings, str_from(o->settings[2 * i]), str_from(o->settings[2 * i + 1]),
                                 SETTING_FROM_COMMAND_LINE, err);
-        bare_time_log(e->log, str_from(o->settings[2 * i]), str_from(o->settings[2 * i + 1]));
     }
     if (st == ST_OK) {
         st = name_files(e, err);
@@ -692,11 +677,12 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     bool is_complete = false;
     TRY(refuse_unfinished_repair(e, cx->err));
+    TRY(tz_cache_new(&e->budget, NULL, cx->err, &e->zones));
     TRY(open_directory(cx, e, o));
+    TRY(conf_check_at_start(e, o, cx->err));
     TRY(paused_work_open(e, o, cx->err));
     TRY(parts_prepare(e, o, cx->err));
     TRY(register_functions(cx, e));
-    TRY(tz_cache_new(&e->budget, NULL, cx->err, &e->zones));
     TRY(regex_cache_new(cx, &e->budget, &e->registry.regex_cache));
     TRY(open_secret(cx, e, &is_complete));
     TRY(new_catalog(cx, e, o));
@@ -706,7 +692,6 @@ static Status open_all(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     TRY(open_data(cx, e, o, is_complete));
     engine_configure_log(e);
-    warn_of_unknown_zone(e);
     return start_services(cx, e, o);
 }
 

@@ -9,6 +9,7 @@
 #include "session/cluster/config_ops.h"
 #include "session/engine/archiving.h"
 #include "session/engine/part.h"
+#include "session/replica/founding.h"
 #include "session/replica/replica_int.h"
 #include "session/stats/metrics.h"
 #include "session/transaction/two_phase.h"
@@ -61,6 +62,12 @@ Status replica_new(Engine *e, const EngineOptions *o, Error *err)
     r->leaves_archive = o->leaves_archive;
     e->replica = r;
     atomic_store(&e->is_follower, true);
+    bool is_unconfirmed = false;
+    TRY(vfs_exists(e->vfs, UNCONFIRMED_FILE, err, &is_unconfirmed));
+    atomic_store(&r->is_unconfirmed, is_unconfirmed);
+    if (is_unconfirmed) {
+        log_line(e->log, LOG_NOTICE, UNCONFIRMED_TEXT ", so it takes no writes. " UNCONFIRMED_HINT);
+    }
     return ST_OK;
 }
 

@@ -43,6 +43,7 @@ typedef struct Replica {
     Engine *engine;
     struct EntryLog *log;
     bool leaves_archive;           /* EngineOptions */
+    _Atomic bool is_unconfirmed;   /* founding.h */
     _Atomic uint32_t admission;    /* parked on while it is held */
     _Atomic uint32_t owed_count;   /* engine_owe_answer */
     LockOwner locks;               /* holds what the leader's transactions have locked, in the scope of a session */

@@ -12,18 +12,10 @@
 #include "session/core.h"
 #include "session/engine/start_check.h"
 #include "session/replica/engine_cluster.h"
-#include "settings/bare_time.h"
 #include "settings/conf_file.h"
+#include "settings/refused.h"
 #include "settings/scope.h"
 #include "settings/value.h"
-
-/* These belong to a session or a transaction, or say where the file is. */
-static bool has_no_place_in_file(SettingId id)
-{
-    return setting_defs[id].context == SETTING_INTERNAL || setting_of_transaction(id) || id == SETTING_role ||
-           id == SETTING_session_authorization || id == SETTING_seed || id == SETTING_data_directory ||
-           id == SETTING_config_file;
-}
 
 static Status find_parameter(Session *s, Str name, SettingId *out_id)
 {
@@ -33,10 +25,7 @@ static Status find_parameter(Session *s, Str name, SettingId *out_id)
         return err_set(&s->error, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%.*s\"", (int)name.len,
                        name.p);
     }
-    if (has_no_place_in_file(id)) {
-        return err_set(&s->error, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed",
-                       setting_defs[id].name);
-    }
+    TRY(setting_check_source(id, SETTING_FROM_FILE, &s->error));
     *out_id = id;
     return ST_OK;
 }
@@ -47,7 +36,8 @@ static Status check_value(Session *s, SettingId id, Str text)
     StrBuf canonical;
     ASSERT(id < SETTING_COUNT);
     strbuf_init(&canonical, &s->budget);
-    const Status st = setting_read(&setting_defs[id], text, &canonical, &s->error, &value);
+    const Status st =
+        server_setting_read(s->engine->settings, id, text, SETTING_FROM_FILE, &canonical, &s->error, &value);
     strbuf_done(&canonical);
     return st == ST_OK && id == SETTING_buffer_pool_size
                ? governor_check_pool(s->engine->governor, setting_scaled(id, value.i), &s->error)
@@ -239,15 +229,12 @@ static Status reset_all(Session *s)
 
 static Status set_parameter(Session *s, SettingId id, Str value)
 {
-    char buf[CANONICAL_BYTES], warning[BARE_TIME_WARNING_BYTES];
+    char buf[CANONICAL_BYTES];
     ASSERT(id < SETTING_COUNT);
     const char *name = setting_defs[id].name;
     TRY(setting_canonical(s, str_from(name), &value, buf));
     TRY(check_value(s, id, value));
     TRY(alter(s, id, value));
-    if (bare_time_warning(str_from(name), value, warning)) {
-        session_notice(s, "WARNING", ST_WARNING, NULL, "%s", warning);
-    }
     if (server_setting_source(s->engine->settings, id) == SETTING_FROM_COMMAND_LINE) {
         session_notice(s, "WARNING", ST_WARNING, "The new value applies when the server is started without it.",
                        "parameter \"%s\" is set on the server's command line", name);

@@ -15,63 +15,12 @@
 #include "session/access/setting_rights.h"
 #include "session/access/authors.h"
 #include "session/core.h"
+#include "session/settings/zone.h"
 #include "sysinfo/groups.h"
 #include "settings/value.h"
 #include "types/search/config.h"
 
-/* ---- time zones ---- */
-
-/* Reads an interval, and returns it as the text of a number of hours. */
-static Status interval_hours(Session *s, const ValueType *type, Str text, char room[SETTING_TEXT_BYTES], Str *out)
-{
-    uint64_t value[2] VALUE_ALIGNED;
-    Interval v;
-    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
-    TRY(type_in(&fx, type, text, s->cx.arena, value));
-    memcpy(&v, value, sizeof v);
-    if (v.months != 0 || v.days != 0) {
-        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "cannot specify %s in time zone interval",
-                       v.months != 0 ? "months" : "days");
-    }
-    (void)snprintf(room, SETTING_TEXT_BYTES, "%.17g", (double)v.time_us / 3600e6);
-    *out = str_from(room);
-    return ST_OK;
-}
-
-/* PostgreSQL stores and dumps SET TIME ZONE INTERVAL as the text INTERVAL '02:00:00'. Returns what is in its quotes. */
-static bool is_quoted_interval(Str text, Str *out_interval)
-{
-    const Str keyword = STR_LIT("interval");
-    if (text.len < keyword.len || !str_eq_ascii_nocase((Str){text.p, keyword.len}, keyword)) {
-        return false;
-    }
-    const Str quoted = str_trim((Str){text.p + keyword.len, text.len - keyword.len});
-    if (quoted.len < 2 || quoted.p[0] != '\'' || quoted.p[quoted.len - 1] != '\'') {
-        return false;
-    }
-    *out_interval = (Str){quoted.p + 1, quoted.len - 2};
-    return true;
-}
-
-static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
-{
-    char hours[SETTING_TEXT_BYTES], name[SETTING_TEXT_BYTES];
-    Str text = *io, interval;
-    if (is_quoted_interval(text, &interval)) {
-        const ValueType type = value_type_of(OID_INTERVAL);
-        TRY(interval_hours(s, &type, interval, hours, &text));
-    }
-    const TimeZone *zone = NULL;
-    TimeZone room;
-    TRY(tz_find(s->engine->zones, setting_zone_name(text, name), &s->error, &room, &zone));
-    if (zone == NULL) {
-        return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"TimeZone\": \"%.*s\"",
-                       (int)io->len, io->p);
-    }
-    (void)snprintf(buf, CANONICAL_BYTES, "%s", tz_name(zone));
-    *io = str_from(buf);
-    return ST_OK;
-}
+/* ---- values ---- */
 
 /* Any other name stays: it may be that of a user's configuration in the database where the value will be used. */
 static Status canonical_search_config(Str *io_value, char buf[CANONICAL_BYTES])
@@ -139,8 +88,7 @@ static Status canonical_value(Session *s, SettingId id, Str *io_value, char buf[
     case SETTING_as_of: return as_of_canonical(s, io_value, buf);
     case SETTING_cluster_route: return check_route(s, *io_value);
     case SETTING_default_text_search_config: return canonical_search_config(io_value, buf);
-    case SETTING_TimeZone: return canonical_zone(s, io_value, buf);
-    default: return ST_OK;
+    default: return zone_canonical(s->engine, id, io_value, buf, &s->error);
     }
 }
 
@@ -330,7 +278,8 @@ static Status put_interval(Session *s, const AstTypeCast *cast, StrBuf *out)
     ValueType type;
     Str hours = {0};
     TRY(interval_type(s, cast->type, &type));
-    TRY(interval_hours(s, &type, AST_CAST(cast->arg, Const, CONST)->text, room, &hours));
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    TRY(zone_interval_hours(&fx, &type, AST_CAST(cast->arg, Const, CONST)->text, room, &hours));
     strbuf_append(out, hours.p, hours.len);
     return ST_OK;
 }

@@ -9,6 +9,7 @@
 #include "session/core.h"
 #include "session/engine/part.h"
 #include "session/origin.h"
+#include "session/replica/founding.h"
 #include "session/replica/replica_int.h"
 #include "session/cluster/distribution.h"
 #include "session/plan_cache/validation.h"
@@ -256,11 +257,18 @@ static Status note_announcement(Session *s)
     return s->txn != NULL ? replica_note_announcement(&s->cx, s->txn, session_announcement(s)) : ST_OK;
 }
 
+static bool awaits_confirmation(const Session *s)
+{
+    return UNLIKELY(s->engine->replica != NULL) && engine_is_unconfirmed(s->engine) && !session_is_automatic(s);
+}
+
 Status block_commit(Session *s, const Portal *keep)
 {
     SessionPrivate *own = s->own;
     Block *b = &own->block;
-    Status held = references_settle(s);
+    /* A function such as lo_create writes without a command that block_may_write has seen. */
+    const bool is_refused = awaits_confirmation(s) && s->txn != NULL && txn_id(s->txn).v != 0;
+    Status held = is_refused ? refuse_unconfirmed_write(&s->error) : references_settle(s);
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK && UNLIKELY(own->origin.remote_lsn != 0) ? origin_before_commit(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
@@ -562,13 +570,16 @@ Status block_import_snapshot(Session *s, Str name)
 
 bool block_is_read_only(const Session *s)
 {
-    return s->own->block.read_only || s->own->as_of.is_set || engine_follows(s->engine);
+    return s->own->block.read_only || s->own->as_of.is_set || engine_follows(s->engine) || awaits_confirmation(s);
 }
 
 Status block_may_write(Session *s, const char *command)
 {
     if (UNLIKELY(s->own->as_of.is_set)) {
         return as_of_refuse_write(s, command);
+    }
+    if (awaits_confirmation(s)) {
+        return refuse_unconfirmed_write(&s->error);
     }
     return !block_is_read_only(s) ? ST_OK
                                     : err_set(&s->error, ST_READ_ONLY_SQL_TRANSACTION,
