@@ -248,6 +248,19 @@ def a_line_before_the_key_does_not_become_the_key() -> None:
             assert "instead of a master key" in s.refusal() and s.path("keyring").read_bytes() == keyring
 
 
+def a_key_file_that_all_users_can_read_is_refused() -> None:
+    with Keyed(like=born) as s:
+        s.key.chmod(0o644)
+        assert s.refusal() is None and s.stop() == 0  # Its directory is private.
+        s.key.parent.chmod(0o711)
+        assert "can be read by all users" in s.refusal()
+        status, output = s.command("check", "--key-file", str(s.key))
+        assert status != 0 and "0600" in output, output
+        for mode in 0o640, 0o444:
+            s.key.chmod(mode)
+            assert s.refusal() is None and s.stop() == 0
+
+
 def a_pipe_is_read_once() -> None:
     with Keyed(like=born) as s:
         key = s.key.read_text()
@@ -312,4 +325,5 @@ with Keyed() as born:
             conversions_outlast_kills_under_load, a_wrong_or_missing_key_changes_nothing, a_lost_keyring_is_named,
             the_master_key_changes_by_reload_or_at_the_start, the_first_key_needs_a_master_key_that_still_exists,
             a_line_before_the_key_does_not_become_the_key, a_pipe_is_read_once, the_tools_open_and_repair_it,
-            directories_of_an_earlier_release_are_encrypted, the_manual_is_right)
+            a_key_file_that_all_users_can_read_is_refused, directories_of_an_earlier_release_are_encrypted,
+            the_manual_is_right)

@@ -9,7 +9,9 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/text/text_file.h"
@@ -141,11 +143,40 @@ static void sync_key_file(const char *path)
     }
 }
 
+/* Returns whether the modes of the file and of all directories above it let every user read it. */
+static bool is_public(const char *path)
+{
+    char real[PATH_MAX];
+    struct stat status;
+    bool is_open = realpath(path, real) != NULL && stat(real, &status) == 0 && S_ISREG(status.st_mode) &&
+                   (status.st_mode & S_IROTH) != 0;
+    for (char *slash = is_open ? strrchr(real, '/') : real; is_open && slash != real; slash = strrchr(real, '/')) {
+        *slash = '\0';
+        is_open = stat(real, &status) == 0 && (status.st_mode & S_IXOTH) != 0;
+    }
+    return is_open;
+}
+
+/* Docker and Kubernetes mount a secret read-only and for all users of its container, and nobody there can change that. */
+static bool is_mounted_secret(const char *path)
+{
+    struct stat status;
+    struct statvfs mount;
+    return (stat(path, &status) == 0 && (status.st_mode & (S_IWUSR | S_IWGRP | S_IWOTH)) == 0) ||
+           (statvfs(path, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0);
+}
+
 Status master_keys_read_file(Budget *budget, const char *path, Error *err, MasterKeys **out_keys)
 {
     char text[MASTER_KEYS_TEXT_BYTES_MAX + 1], source[SOURCE_BYTES], reason[128];
     size_t len = 0;
     (void)snprintf(source, sizeof source, "key file \"%.300s\"", path);
+    if (is_public(path) && !is_mounted_secret(path)) {
+        const Status refusal = err_set(err, ST_CONFIG_FILE_ERROR, "%s can be read by all users", source);
+        err_hint(err,
+                 "Give it the mode 0600, or 0640 and the server's group. Rotate the key if others may have read it.");
+        return refusal;
+    }
     const int failure = read_up_to(path, text, sizeof text, &len);
     if (failure == 0) {
         sync_key_file(path);

@@ -18,7 +18,10 @@ typedef struct MasterKeys MasterKeys;
  * there is no key.
  */
 STATUS master_keys_parse(Budget *budget, Str text, const char *source, Error *err, MasterKeys **out_keys);
-/* Reads a file, which may be a pipe, and parses it as master_keys_parse does. Fails with F0000 if it cannot be read. */
+/*
+ * Reads a file, which may be a pipe, and parses it as master_keys_parse does. Fails with F0000 if it cannot be read, or if
+ * it is no mounted secret and all users can read it.
+ */
 STATUS master_keys_read_file(Budget *budget, const char *path, Error *err, MasterKeys **out_keys);
 /* Wipes and frees the keys. NULL is allowed. */
 void master_keys_free(MasterKeys *keys);
