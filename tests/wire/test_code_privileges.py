@@ -81,12 +81,12 @@ def what_is_cached_follows_the_setting():
     root.query("rollback")
 
 
-def the_level_of_0_3_adopts_code():
+def code_keeps_its_author_at_every_level():
     adopts = f"begin; set code_privileges = author; set compatibility_level = '0.3'; {{}};" \
              f"reassign owned by app to postgres; {STATE}"
-    for before, state in ("", "author postgres postgres"), ("grant pg_administrator to ann", ON):
+    for before in "", "grant pg_administrator to ann":
         root = server.connect()
-        assert text(root, adopts.format(before)) == state
+        assert text(root, adopts.format(before)) == ON
         root.query("rollback")
 
 
@@ -199,6 +199,7 @@ def views_and_the_current_schema_lead_to_no_other_rows():
 with Server(PROGRAM) as server:
     server.connect().query(CODE)
     tap.run(maintenance_workers_and_tools_are_under_the_rule, labels_keep_their_meaning_under_caller,
-            what_is_cached_follows_the_setting, the_level_of_0_3_adopts_code, pg_readonly_dumps_a_database_with_jobs,
-            the_first_administrator_turns_it_on, only_a_superuser_changes_it, other_groups_follow,
-            followers_and_later_groups_follow, the_manual_is_right, views_and_the_current_schema_lead_to_no_other_rows)
+            what_is_cached_follows_the_setting, code_keeps_its_author_at_every_level,
+            pg_readonly_dumps_a_database_with_jobs, the_first_administrator_turns_it_on, only_a_superuser_changes_it,
+            other_groups_follow, followers_and_later_groups_follow, the_manual_is_right,
+            views_and_the_current_schema_lead_to_no_other_rows)

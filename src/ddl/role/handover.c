@@ -78,7 +78,7 @@ static bool takes_labels(CatAddress object)
 
 static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gainer *who, Oid to)
 {
-    bool from_protected = false, to_protected = false, any_gains = false, keeps = false;
+    bool from_protected = false, to_protected = false, any_gains = false;
     bool *gains = ARENA_ARRAY(d->cx->arena, bool, n + 1);
     if (gains == NULL) {
         return ctx_nomem(d->cx, n);
@@ -88,7 +88,7 @@ static Status hand_over(Ddl *d, const CatAddress *objects, size_t n, const Gaine
     if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || (from_protected && to_protected)) {
         return ST_OK;
     }
-    TRY(code_privileges_keep_authors(d->s, &keeps));
+    const bool keeps = code_privileges_bind_definitions(d->s);
     for (size_t i = 0; i < n; i++) {
         gains[i] = false;
         TRY(catalog_drop_labels(d->cx, d->v, objects[i]));
@@ -118,7 +118,7 @@ Status handover_copy(Ddl *d, const CatRelation *from, Oid table, uint32_t like_o
 {
     const CatRelation *copy = NULL;
     Gainer who = {.parts = like_options};
-    bool from_protected = false, to_protected = false, gains = false, keeps = false;
+    bool from_protected = false, to_protected = false, gains = false;
     Oid earlier = 0;
     TRY(ddl_again(d, table, &copy));
     TRY(catalog_relation_author(d->cx, d->v, from, &who.author));
@@ -127,8 +127,8 @@ Status handover_copy(Ddl *d, const CatRelation *from, Oid table, uint32_t like_o
     if (!feature_is_active(d->v->catalog, FEATURE_AUTHORS) || from_protected || !to_protected) {
         return ST_OK;
     }
-    TRY(code_privileges_keep_authors(d->s, &keeps));
-    if (!keeps && who.author == from->owner) { /* a label covers the copies of its code under any setting */
+    /* A label covers the copies of its code under any setting. */
+    if (!code_privileges_bind_definitions(d->s) && who.author == from->owner) {
         return ST_OK;
     }
     TRY(code_gains(d, (CatAddress){CLASS_RELATION, from->oid, 0}, &who, &gains));

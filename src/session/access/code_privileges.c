@@ -5,10 +5,8 @@
 
 #include "base/rng.h"
 #include "catalog/rights/administrators.h"
-#include "catalog/upgrade/defaults.h"
 #include "catalog/upgrade/features.h"
 #include "session/core.h"
-#include "settings/compatibility.h"
 #include "settings/defaults.h"
 
 /* The places of the words of code_privileges. */
@@ -24,25 +22,6 @@ bool code_privileges_are_authors(const Session *s)
 bool code_privileges_bind_definitions(const Session *s)
 {
     return s->own->access.runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES);
-}
-
-/*
- * In release 0.3 the new owner became the author. An administrator can set compatibility_level for a superuser's sessions,
- * so beside administrators the level counts only in a directory that has come from that release.
- */
-Status code_privileges_keep_authors(Session *s, bool *out_keep)
-{
-    Str stored = {0};
-    bool had_administrators = false;
-    if (!s->own->access.runs_as_authors || !feature_is_active(s->view.catalog, FEATURE_CODE_PRIVILEGES) ||
-        setting_has_behavior(s->settings, BEHAVIOR_kept_authors)) {
-        *out_keep = code_privileges_bind_definitions(s);
-        return ST_OK;
-    }
-    TRY(catalog_default(&s->cx, &s->view, setting_defs[SETTING_compatibility_level].name, &stored));
-    TRY(catalog_had_administrators(&s->cx, &s->view, &had_administrators));
-    *out_keep = had_administrators && !str_eq(stored, STR_LIT("0.3"));
-    return ST_OK;
 }
 
 Oid code_privileges_binding_author(const Session *s, Oid author, Oid owner)

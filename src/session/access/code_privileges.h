@@ -27,9 +27,6 @@ bool code_privileges_are_authors(const Session *s);
  */
 bool code_privileges_bind_definitions(const Session *s);
 
-/* Sets *out_keep to whether code keeps its author when a protected role becomes its owner (ddl/role/handover.h). */
-STATUS code_privileges_keep_authors(Session *s, bool *out_keep);
-
 /*
  * Returns the value of FrameOptions.author for the code of an object with this author and owner: `author`, or 0 if the
  * code runs as its caller.
