@@ -12,6 +12,7 @@
 #include "cli/cli_int.h"
 #include "cli/shell_state.h"
 #include "parse/catalog_path.h"
+#include "parse/scan.h"
 #include "os/signal.h"
 
 enum { ERROR_LINE_COLUMNS = 120, CLOCK_AFTER_US = 3000000, COPY_BYTES = 64 * 1024 };
@@ -23,7 +24,8 @@ typedef struct Run {
     Table *table;
     FILE *out;
     bool failed;
-    bool copied_out; /* by the statement that runs */
+    bool copied_out;      /* by the statement that runs */
+    unsigned copies_read; /* blocks of COPY data that have been read from the input, to their end */
 } Run;
 
 void say_wrong(Shell *s, const char *fmt, ...)
@@ -448,7 +450,47 @@ static LineResult on_copy_in(void *arg, Str *out)
     }
     LineResult r = read_line(s, ">> ", out);
     bool end = r == LINE_READ && str_eq(str_trim(*out), STR_LIT("\\."));
+    ((Run *)arg)->copies_read += end || r != LINE_READ;
     return end ? LINE_END : r;
+}
+
+static bool is_word(Str text, ScanToken token, const char *word)
+{
+    return token.kind == SCAN_IDENT && str_eq_ascii_nocase((Str){text.p + token.begin, token.len}, str_from(word));
+}
+
+/* Returns how many statements of the text are a COPY FROM STDIN. The grammar also takes FROM STDOUT for that. */
+static unsigned count_copies_in(Str text)
+{
+    Scanner scanner = scan_begin(text.p, text.len);
+    unsigned n = 0;
+    int depth = 0;
+    bool is_first = true, is_copy = false, follows_from = false;
+    for (ScanToken t = scan_next(&scanner); t.kind != SCAN_END && t.kind != SCAN_ERROR; t = scan_next(&scanner)) {
+        const char sign = t.kind == SCAN_OPERATOR ? text.p[t.begin] : ' ';
+        if (is_first) {
+            is_copy = is_word(text, t, "copy");
+        }
+        n += follows_from && (is_word(text, t, "stdin") || is_word(text, t, "stdout"));
+        depth += (sign == '(') - (sign == ')');
+        follows_from = is_copy && depth == 0 && is_word(text, t, "from");
+        is_copy &= !follows_from;
+        is_first = sign == ';' && depth == 0;
+    }
+    return n;
+}
+
+/* A script's data must not run as statements because their COPY has failed before it asked for them. */
+static void skip_unread_data(Run *r, Str text)
+{
+    const Shell *s = r->s;
+    if (r->fate->copy_in != NULL || s->copy != NULL || s->input == NULL || is_typed(s) || s->stopped || s->quit) {
+        return;
+    }
+    for (const unsigned n = count_copies_in(text); r->copies_read < n;) {
+        Str line;
+        (void)on_copy_in(r, &line);
+    }
 }
 
 /* They may come ahead of a result, or with a query of the shell's own. As in psql, they are shown after the user's statement. */
@@ -595,6 +637,8 @@ static bool run_alone(Shell *s, Str text, const Fate *fate)
         link_lost(s, &err);
     } else if (r.fate->execute && !r.failed) {
         execute_values(&r);
+    } else if (r.failed && !is_own) {
+        skip_unread_data(&r, text);
     }
     table_done(&values);
     fflush(r.out);

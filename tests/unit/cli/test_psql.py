@@ -91,6 +91,16 @@ def make_case(name):
     return case
 
 
+def the_data_of_a_failed_copy_are_no_statements():
+    """psql does the same only from 15.19 on, so it is not asked."""
+    data = "x; select 'data';\n\\.\n"
+    for script in (f"copy nosuch (a) from stdin;\n{data}", f"\\copy nosuch from stdin\n{data}",
+                   f"copy nosuch from stdin \\; copy nosuch from stdin;\n{data}{data}",
+                   "copy (select from stdin) to stdout;\n", "copy nosuch from '/stdin';\n"):
+        lines, _, errors = outcome([PROGRAM, "shell", "-At"], f"{script}select 'next';")
+        assert (lines, len(errors)) == (["next"], 1), (script, lines, errors)
+
+
 def without_a_server():
     shared.stop()
     for name, wanted in expected.items():
@@ -106,7 +116,8 @@ def main():
     with server.Server(PROGRAM) as shared:
         shared.connect().query(SCHEMA)
         wanted = sys.argv[2:] or list(CASES)
-        tap.run(*(make_case(name) for name in wanted), without_a_server)
+        tap.run(*(make_case(name) for name in wanted), the_data_of_a_failed_copy_are_no_statements,
+                without_a_server)
 
 
 main()
