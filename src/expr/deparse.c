@@ -585,8 +585,14 @@ static bool put_extract_field(Deparse *d, const Expr *field)
         return false;
     }
     Str s = strview_str(&field->u.value->str);
-    strbuf_append(d->out, s.p, s.len);
-    return true;
+    bool is_word = s.len > 0;
+    for (size_t i = 0; i < s.len; i++) {
+        is_word &= s.p[i] == '_' || ((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'z');
+    }
+    if (is_word) { /* Any other text would be read back as SQL, so it stays the argument of a plain call. */
+        strbuf_append(d->out, s.p, s.len);
+    }
+    return is_word;
 }
 
 static Status put_parts(Deparse *d, const char *head, const Expr *e, const char *const *words, uint32_t n)
