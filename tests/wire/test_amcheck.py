@@ -72,6 +72,14 @@ def functions_of_an_index_run_as_their_owner() -> None:
     check("app.own")
 
 
+def the_caller_does_not_choose_what_their_names_mean() -> None:
+    root.query("""create function path(int) returns bool immutable language plpgsql
+            as $$begin return 'public' = any(current_schemas(false)); end$$;
+        set search_path = pg_catalog; create table public.paths as select 1 n;
+        create index on public.paths (public.path(n)); reset search_path""")
+    root.query("select bt_index_check('paths_path_idx', true)")
+
+
 def bad_arguments_are_refused() -> None:
     root.query("""create table b as select 1 n; create index hashed on b using hash (n); create view v as table b;
                   create table p (n int primary key) partition by list (n)""")
@@ -90,4 +98,5 @@ with server.Server(sys.argv[1]) as ours:
     root = ours.connect()
     root.query("create extension amcheck")
     tap.run(writers_cause_no_findings, repeated_keys_cost_no_more_pages_than_distinct_ones,
-            execute_is_the_only_privilege_needed, functions_of_an_index_run_as_their_owner, bad_arguments_are_refused)
+            execute_is_the_only_privilege_needed, functions_of_an_index_run_as_their_owner,
+            the_caller_does_not_choose_what_their_names_mean, bad_arguments_are_refused)

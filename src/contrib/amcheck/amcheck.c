@@ -171,8 +171,8 @@ static Status check_index(SysRow *r, const CatRelation *table)
     if (index->computed == NULL) {
         return find_all_entries(&c);
     }
-    /* As in REINDEX, the functions of the index do not get a superuser's privileges. */
-    TRY(safe_path_begin(r->cx->session, false, true, &path));
+    /* The functions of the index get neither a superuser's privileges, nor names that the caller has chosen. */
+    TRY(safe_path_begin(r->cx->session, true, true, &path));
     return safe_path_end(r->cx->session, &path, find_all_entries(&c));
 }
 
