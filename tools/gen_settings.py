@@ -281,6 +281,8 @@ OWN = [
      'Commits serializable transactions unchecked, to prove that tests notice. Only in builds with slow checks.', 'off', 0, 0, None),
     ('as_of', 'string', 'user', '', CLIENT, 'Shows tables as they were at a time or log position; empty is the present.', '', 0, 0, None),
     ('event_triggers', 'bool', 'superuser', '', CLIENT, 'Lets event triggers fire.', 'on', 0, 0, None),
+    ('createrole_self_grant', 'string', 'user', '', CLIENT,
+     'Lists the options, of set and inherit, with which a role with limited CREATEROLE joins the roles that it creates.', '', 0, 0, None),
     ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Ends a session whose transaction lasts this long; 0 is never.', '0', 0, 2147483647, None),
 ]
 OF_LATER_MINORS = [  # PostgreSQL 15's that the installed minor release may lack

@@ -69,6 +69,7 @@ ddl_sources = files(
   'publication/publication.c',
   'publication/subscription.c',
   'publication/subscription_options.c',
+  'role/creator_limits.c',
   'role/default_acl.c',
   'role/gains.c',
   'role/grant.c',

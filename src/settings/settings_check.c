@@ -206,6 +206,19 @@ static Status check_protocols(const SettingDef *d, Str list, Error *err)
     return st;
 }
 
+static Status check_self_grant(const SettingDef *d, Str list, Error *err)
+{
+    for (Str rest = list; rest.len > 0;) {
+        const Str option = setting_list_next(&rest);
+        if (!setting_list_has(STR_LIT("set, inherit"), option)) {
+            const Status st = setting_invalid(d, list, err);
+            err_detail(err, "Unrecognized key word: \"%.*s\".", (int)option.len, option.p);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- backups and object storage ---- */
 
 static Status check_schedule(const SettingDef *d, Str text, Error *err)
@@ -303,6 +316,7 @@ Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
     case SETTING_s3_sse_kms_key_id: return check_header_value(d, *io_text, err);
     case SETTING_s3_storage_class: return check_storage_class(d, *io_text, err);
     case SETTING_audit: return check_audit(d, *io_text, err);
+    case SETTING_createrole_self_grant: return check_self_grant(d, *io_text, err);
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
     case SETTING_TimeZone: return name_time_zone(io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);

@@ -441,10 +441,9 @@ def money_with_other_decimals_is_refused():
 
 
 def check_refuses_partitions_by_the_hash_of_an_enum():
-    x = Move("create type e as enum ('a'); create table t (k e) partition by hash (k); create role maker createrole")
+    x = Move("create type e as enum ('a'); create table t (k e) partition by hash (k)")
     events = x.run("check", ok=False)
     assert list(findings(events)) == ["PARTITION KEY of public.t"]
-    assert ("ROLE maker" in findings(events, "warning")) == (VERSION >= 16)
     x.there.query("drop role maker")
 
 

@@ -56,7 +56,7 @@ STRINGS = {
     "default_text_search_config": ["simple", "other.plain"], "lc_monetary": ["en_US.UTF-8"], "role": ["reader"],
     "session_authorization": ["reader"], "search_path": ["other, public"], "TimeZone": ["Asia/Tokyo"],
     "restrict_nonsystem_relation_kind": ["view"], "requested_search_path": ["other"],
-    "default_tablespace": ["pg_default"], "temp_tablespaces": ["pg_default"],
+    "createrole_self_grant": ["set"], "default_tablespace": ["pg_default"], "temp_tablespaces": ["pg_default"],
     "as_of": [], "cluster_key": [],  # test_as_of and the tests of shards run cached texts under these
 }
 # These would end or refuse the statements, or hide the plans that the test reads.

@@ -92,7 +92,8 @@ static const char OF_FILES[] =
 static const char STORED[] =
     "SELECT 1 + (setdatabase <> 0)::int, setrole, setdatabase <> 0 OR setrole = 0, split_part(c, '=', 1),"
     " substr(c, strpos(c, '=') + 1) FROM pg_db_role_setting, unnest(setconfig) c"
-    " WHERE setdatabase IN (0, (SELECT oid" THIS_DATABASE ")) AND (setrole = 0 OR setrole IN (TABLE moved))";
+    " WHERE setdatabase IN (0, (SELECT oid" THIS_DATABASE ")) AND (setrole = 0 OR setrole IN (TABLE moved))"
+    " AND c !~ '^rustdb[.]createrole_limits='"; /* The target adds that by itself. */
 
 /*
  * The value of a list is stored with its quotes, so it goes through set_config. A source is often made read-only for the

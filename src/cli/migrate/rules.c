@@ -73,10 +73,6 @@ static const Rule rules[] = {
      " WHERE NOT has_table_privilege('pg_authid', 'SELECT')",
      "Set them in the target, or connect as a superuser."},
     {SEVERITY_WARNING, AT_FIRST,
-     "SELECT 'ROLE ' || rolname, 'its CREATEROLE also covers roles that it does not administer, as in PostgreSQL 15'"
-     " FROM pg_roles WHERE rolcreaterole AND NOT rolsuper AND current_setting('server_version_num')::int >= 160000",
-     "Give it NOCREATEROLE on both sides, unless you trust it with the other roles."},
-    {SEVERITY_WARNING, AT_FIRST,
      "SELECT 'DATABASE', 'its encoding is ' || pg_encoding_to_char(encoding) || ', and becomes UTF8'" THIS_DATABASE
      " AND pg_encoding_to_char(encoding) NOT IN ('UTF8', 'SQL_ASCII', 'LATIN1', 'LATIN9', 'WIN1252')",
      "Clients keep it as their client_encoding. Lengths in bytes change. Text that cannot be converted stops the "

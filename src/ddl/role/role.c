@@ -1,11 +1,12 @@
 /*
  * ddl/role/role.c: CREATE and ALTER ROLE; who may do what with roles.
  *
- * Who may: superusers everything; a role with CREATEROLE what does not touch superusers, REPLICATION or BYPASSRLS; an administrator the
- * same with roles that are not protected (catalog/rights/role_rights.h), and without giving CREATEROLE; everybody his own
- * password.
+ * A superuser may do everything. A role with CREATEROLE manages all other roles, or within the limits of PostgreSQL 16
+ * (creator_limits.h) those that it administers. An administrator manages the roles that are not protected
+ * (catalog/rights/role_rights.h), and cannot give CREATEROLE. Every role may change its own password.
  */
 #include "ddl/locale/database_locale.h"
+#include "ddl/role/creator_limits.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 #include "ddl/role/stand_in.h"
@@ -124,28 +125,38 @@ static Status read_options(Ddl *d, const AstList *list, RoleOptions *out)
 
 /* ---- who may ---- */
 
-static Status has_create_role(Ddl *d, bool *out)
+static Status find_role(Ddl *d, Oid oid, CatRow *out)
 {
-    CatObject me;
-    TRY(catalog_object(d->cx, d->v, CAT_ROLE, d->s->role, &me));
-    *out = d->s->superuser || me.create_role;
-    return ST_OK;
+    HeapValue key = cat_oid(oid);
+    TRY(cat_find_one(d->cx, d->v, pg_authid_oid_index, &key, 1, out));
+    return out->values != NULL ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role with OID %u does not exist", oid);
 }
 
-Status role_may_manage(Ddl *d, Oid role, bool *out)
+static Status manages_as_administrator(Ddl *d, Oid role, bool *out)
 {
-    TRY(has_create_role(d, out));
-    if (*out) {
-        return ST_OK;
-    }
     return role == 0 ? session_has_role(d->s, ROLE_ADMINISTRATOR, out)
                      : catalog_manages_role(d->cx, d->v, d->s->role, role, out);
 }
 
-/* A role with CREATEROLE can grant itself access to the server's files, so an administrator cannot make one. */
-static Status may_give_options(Ddl *d, Oid role, const RoleOptions *o, bool *out)
+static Status manages_as_creator(Ddl *d, CreatorPower power, Oid role, bool *out)
 {
-    return o->flag[FLAG_CREATE_ROLE] ? has_create_role(d, out) : role_may_manage(d, role, out);
+    *out = power != CREATOR_NONE;
+    return power == CREATOR_LIMITED && role != 0 ? catalog_is_admin(d->cx, d->v, d->s->role, role, out) : ST_OK;
+}
+
+Status role_may_manage(Ddl *d, Oid role, bool *out)
+{
+    CreatorPower power;
+    TRY(creator_power(d, &power));
+    TRY(manages_as_creator(d, power, role, out));
+    return *out ? ST_OK : manages_as_administrator(d, role, out);
+}
+
+/* A role with CREATEROLE is protected, so an administrator cannot make one. */
+static Status may_give_options(Ddl *d, CreatorPower power, Oid role, const RoleOptions *o, bool *out)
+{
+    TRY(manages_as_creator(d, power, role, out));
+    return *out || o->flag[FLAG_CREATE_ROLE] ? ST_OK : manages_as_administrator(d, role, out);
 }
 
 Status role_refuse(Ddl *d, const char *text)
@@ -153,11 +164,54 @@ Status role_refuse(Ddl *d, const char *text)
     return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "%s", text);
 }
 
-static Status may_create(Ddl *d, const RoleOptions *o)
+Status role_refuse_to_manage(Ddl *d, const char *text, const char *verb, const char *role)
+{
+    CreatorPower power;
+    TRY(creator_power(d, &power));
+    if (power != CREATOR_LIMITED) {
+        return role_refuse(d, text);
+    }
+    const Status st = ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to %s role", verb);
+    err_detail(d->cx->err,
+               "Only roles with the CREATEROLE attribute and the ADMIN option on role \"%s\" may %s this role.", role, verb);
+    return st;
+}
+
+/* A creator within the limits gives or changes only the attributes that it has. `role` is 0 for a new role. */
+static Status may_pass_on_attributes(Ddl *d, Oid role, const RoleOptions *o)
+{
+    static const struct {
+        Flag flag;
+        const char *word;
+    } guarded[] = {{FLAG_SUPERUSER, "SUPERUSER"},
+                   {FLAG_CREATE_DB, "CREATEDB"},
+                   {FLAG_REPLICATION, "REPLICATION"},
+                   {FLAG_BYPASS_RLS, "BYPASSRLS"}};
+    CatRow me;
+    bool is_administrator = false;
+    TRY(find_role(d, d->s->role, &me));
+    TRY(session_has_role(d->s, ROLE_ADMINISTRATOR, &is_administrator));
+    for (size_t i = 0; i < ARRAY_LEN(guarded); i++) {
+        const Flag flag = guarded[i].flag;
+        const bool has_it = me.values[flags[flag].column].u8 || (flag == FLAG_CREATE_DB && is_administrator);
+        if (!has_it && (role == 0 ? o->flag[flag] : o->flag_given[flag])) {
+            const Status st = role_refuse(d, role == 0 ? "permission denied to create role" : "permission denied to alter role");
+            err_detail(d->cx->err, "Only roles with the %s attribute may %s the %s attribute.", guarded[i].word,
+                       role == 0 ? "create roles with" : "change", guarded[i].word);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+static Status may_create(Ddl *d, CreatorPower power, const RoleOptions *o)
 {
     bool allowed;
     if (d->s->superuser) {
         return ST_OK;
+    }
+    if (power == CREATOR_LIMITED) {
+        return may_pass_on_attributes(d, 0, o);
     }
     if (o->flag[FLAG_SUPERUSER]) {
         return role_refuse(d, "must be superuser to create superusers");
@@ -168,7 +222,7 @@ static Status may_create(Ddl *d, const RoleOptions *o)
     if (o->flag[FLAG_BYPASS_RLS]) {
         return role_refuse(d, "must be superuser to create bypassrls users");
     }
-    TRY(may_give_options(d, 0, o, &allowed));
+    TRY(may_give_options(d, power, 0, o, &allowed));
     return allowed ? ST_OK : role_refuse(d, "permission denied to create role");
 }
 
@@ -184,6 +238,8 @@ static bool only_password(const RoleOptions *o)
 
 static Status may_alter(Ddl *d, const CatRow *role, const RoleOptions *o)
 {
+    const Oid oid = cat_get_oid(&role->values[pg_authid_oid]);
+    CreatorPower power;
     bool allowed;
     if (d->s->superuser) {
         return ST_OK;
@@ -191,15 +247,24 @@ static Status may_alter(Ddl *d, const CatRow *role, const RoleOptions *o)
     if (role->values[pg_authid_rolsuper].u8 || o->flag_given[FLAG_SUPERUSER]) {
         return role_refuse(d, "must be superuser to alter superuser roles or change superuser attribute");
     }
+    TRY(creator_power(d, &power));
+    TRY(manages_as_creator(d, power, oid, &allowed));
+    if (power == CREATOR_LIMITED && allowed) {
+        return may_pass_on_attributes(d, oid, o);
+    }
     if (role->values[pg_authid_rolreplication].u8 || o->flag_given[FLAG_REPLICATION]) {
         return role_refuse(d, "must be superuser to alter replication roles or change replication attribute");
     }
     if (o->flag_given[FLAG_BYPASS_RLS]) {
         return role_refuse(d, "must be superuser to change bypassrls attribute");
     }
-    TRY(may_give_options(d, cat_get_oid(&role->values[pg_authid_oid]), o, &allowed));
-    bool own = cat_get_oid(&role->values[pg_authid_oid]) == d->s->role && only_password(o);
-    return allowed || own ? ST_OK : role_refuse(d, "permission denied");
+    TRY(may_give_options(d, power, oid, o, &allowed));
+    if (allowed || (oid == d->s->role && only_password(o))) {
+        return ST_OK;
+    }
+    CatObject named;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, oid, &named));
+    return role_refuse_to_manage(d, "permission denied", "alter", named.name);
 }
 
 STATUS role_may_comment(Ddl *d, const CatObject *role)
@@ -209,17 +274,10 @@ STATUS role_may_comment(Ddl *d, const CatObject *role)
     if (role->superuser && !d->s->superuser) {
         return role_refuse(d, "must be superuser");
     }
-    return allowed ? ST_OK : role_refuse(d, "must have CREATEROLE privilege");
+    return allowed ? ST_OK : role_refuse_to_manage(d, "must have CREATEROLE privilege", "comment on", role->name);
 }
 
 /* ---- CREATE, ALTER ---- */
-
-static Status find_role(Ddl *d, Oid oid, CatRow *out)
-{
-    HeapValue key = cat_oid(oid);
-    TRY(cat_find_one(d->cx, d->v, pg_authid_oid_index, &key, 1, out));
-    return out->values != NULL ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role with OID %u does not exist", oid);
-}
 
 static Status refuse_reserved(Ddl *d, Str name, const char *detail)
 {
@@ -244,11 +302,13 @@ static Status check_alterable(Ddl *d, const AstRoleSpec *role)
 Status role_create(Ddl *d, const AstCreateRoleStmt *q)
 {
     RoleOptions o = {.until = heap_null(), .limit = -1};
+    CreatorPower power;
     Oid oid;
     o.flag[FLAG_INHERIT] = true;
     o.flag[FLAG_LOGIN] = q->kind == AST_ROLESTMT_USER;
     TRY(read_options(d, &q->options, &o));
-    TRY(may_create(d, &o));
+    TRY(creator_power(d, &power));
+    TRY(may_create(d, power, &o));
     TRY(check_name(d, q->name));
     TRY(check_shared_name(d, q->name));
     CatRoleNew role = {.name = q->name,
@@ -269,6 +329,10 @@ Status role_create(Ddl *d, const AstCreateRoleStmt *q)
         Oid in;
         TRY(ddl_role(d, AST_CAST(o.in_roles->items[i], RoleSpec, ROLE_SPEC), &in));
         TRY(role_add_member(d, in, oid, false, d->s->role));
+    }
+    TRY(creator_limits_follow_attributes(d, oid));
+    if (power == CREATOR_LIMITED) {
+        TRY(role_add_creator(d, oid));
     }
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, oid, NULL, q->name.p}));
     TRY(role_add_members(d, oid, o.admins, true));
@@ -313,6 +377,9 @@ Status role_alter(Ddl *d, const AstAlterRoleStmt *q)
         now[pg_authid_rolvaliduntil] = o.until;
     }
     TRY(cat_update(d->cx, d->v, CAT_pg_authid, &row, now));
+    if (o.flag_given[FLAG_CREATE_ROLE] || o.flag_given[FLAG_SUPERUSER]) {
+        TRY(creator_limits_follow_attributes(d, oid));
+    }
     return role_credentials_altered(d, row.values, now, o.password_given ? &o.password : NULL);
 }
 
@@ -324,7 +391,7 @@ static Status may_set(Ddl *d, const CatObject *role)
         return role_refuse(d, "must be superuser to alter superusers");
     }
     TRY(role_may_manage(d, role->oid, &allowed));
-    return allowed || role->oid == d->s->role ? ST_OK : role_refuse(d, "permission denied");
+    return allowed || role->oid == d->s->role ? ST_OK : role_refuse_to_manage(d, "permission denied", "alter", role->name);
 }
 
 Status role_alter_set(Ddl *d, const AstAlterRoleSetStmt *q)
@@ -373,9 +440,11 @@ STATUS role_rename(Ddl *d, Str old_name, Str new_name)
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "role \"%s\" already exists", new_name.p);
     }
     TRY(role_may_manage(d, o.oid, &allowed));
-    if (!allowed || (o.superuser && !d->s->superuser)) {
-        return role_refuse(d,
-                           o.superuser ? "must be superuser to rename superusers" : "permission denied to rename role");
+    if (o.superuser && !d->s->superuser) {
+        return role_refuse(d, "must be superuser to rename superusers");
+    }
+    if (!allowed) {
+        return role_refuse_to_manage(d, "permission denied to rename role", "rename", o.name);
     }
     TRY(stand_in_release_name(d, &o, new_name.p));
     TRY(parts_name_changed(d->s, &(NameChange){NAME_ROLE, o.oid, o.name, new_name.p}));

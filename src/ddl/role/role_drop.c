@@ -193,7 +193,7 @@ static Status may_drop(Ddl *d, const CatObject *o)
     }
     TRY(role_may_manage(d, o->oid, &allowed));
     if (!allowed) {
-        return role_refuse(d, "permission denied to drop role");
+        return role_refuse_to_manage(d, "permission denied to drop role", "drop", o->name);
     }
     return o->superuser && !d->s->superuser ? role_refuse(d, "must be superuser to drop superusers") : ST_OK;
 }

@@ -7,14 +7,18 @@
 #include "catalog/rights/role_rights.h"
 #include "ddl/ddl_int.h"
 
-/* Superuser, CREATEROLE, or an administrator if `role` is not protected. `role` 0: one that is yet to be created. */
+/* Sets *out to whether the current role manages `role`, as role.c defines that. 0 is a role that is yet to be created. */
 STATUS role_may_manage(Ddl *d, Oid role, bool *out);
 Status role_refuse(Ddl *d, const char *text); /* 42501 */
+/* Fails with `text`, or for a creator within the limits with PostgreSQL 16's words for `verb` and the role's name. */
+STATUS role_refuse_to_manage(Ddl *d, const char *text, const char *verb, const char *role);
 
 /* role_member.c */
 /* 0LP01 when it closes a circle. `grantor` is written down, no more. */
 STATUS role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor);
 STATUS role_add_members(Ddl *d, Oid role, const AstList *members, bool admin);
+/* Gives the current role the ADMIN option on a role that it has just created, and the options of createrole_self_grant. */
+STATUS role_add_creator(Ddl *d, Oid role);
 STATUS role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only);
 
 /* default_acl.c */

@@ -2,9 +2,12 @@
  * ddl/role/role_member.c: which roles belong to which: GRANT and REVOKE of roles, and the same said in CREATE ROLE.
  */
 #include "catalog/rights/membership.h"
+#include "catalog/rights/role_set.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/role/creator_limits.h"
 #include "ddl/role/role_int.h"
 #include "session/access/code_privileges.h"
+#include "settings/value.h"
 
 static Status role_name(Ddl *d, Oid oid, const char **out)
 {
@@ -14,24 +17,95 @@ static Status role_name(Ddl *d, Oid oid, const char **out)
     return *out != NULL ? ST_OK : ctx_nomem(d->cx, sizeof o.name);
 }
 
+/* The ADMIN option of another role counts only if the current role inherits from that role or may become it. */
+static Status has_admin_option(Ddl *d, Oid role, bool *out_has)
+{
+    static const CatMembership ways[] = {CAT_PRIVILEGED, CAT_MEMBER};
+    *out_has = d->s->superuser;
+    for (size_t i = 0; !*out_has && role != d->s->role && i < ARRAY_LEN(ways); i++) {
+        RoleSet roles;
+        TRY(role_set_open(d->cx, d->v, d->s->role, ways[i], &roles));
+        *out_has = role_set_administers(&roles, role);
+        role_set_close(&roles);
+    }
+    return ST_OK;
+}
+
+/* Sets *out_may to whether the current role needs no ADMIN option to grant and revoke the role. */
+static Status manages_members(Ddl *d, Oid role, bool *out_may)
+{
+    CreatorPower power;
+    TRY(creator_power(d, &power));
+    *out_may = power == CREATOR_FULL;
+    return *out_may ? ST_OK : catalog_manages_role(d->cx, d->v, d->s->role, role, out_may);
+}
+
 /* Without the admin option the current role must manage both sides, and only CREATEROLE changes a built-in member. */
 static Status may_change_membership(Ddl *d, Oid role, Oid member)
 {
     bool may;
     const char *name;
-    TRY(catalog_is_admin(d->cx, d->v, d->s->role, role, &may));
+    TRY(has_admin_option(d, role, &may));
     if (may) {
         return ST_OK;
     }
     Oid refused = role;
-    TRY(role_may_manage(d, role, &may));
+    TRY(manages_members(d, role, &may));
     if (may && member != d->s->role) {
         refused = member;
-        TRY(role_may_manage(d, member >= OID_FIRST_NORMAL ? member : OID_ADMIN, &may));
+        TRY(manages_members(d, member >= OID_FIRST_NORMAL ? member : OID_ADMIN, &may));
     }
     TRY(role_name(d, refused, &name));
     return may ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to manage role \"%s\"", name);
 }
+
+static Status refuse_circle(Ddl *d, Oid role, Oid member)
+{
+    const char *role_text, *member_text;
+    TRY(role_name(d, role, &role_text));
+    TRY(role_name(d, member, &member_text));
+    return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "role \"%s\" is a member of role \"%s\"", role_text, member_text);
+}
+
+/* ---- the membership of a role's creator ---- */
+
+/*
+ * PostgreSQL keeps the ADMIN option of a role's creator as a grant by the bootstrap superuser, apart from what the creator
+ * grants itself. Here both are one row, whose INHERIT and SET are what the creator has granted itself.
+ */
+static Status set_self_grant(Ddl *d, Oid role, bool inherits, bool may_set)
+{
+    const MembershipOptions options = {.inherits = inherits ? INHERITS_ALWAYS : INHERITS_NEVER, .no_set = !may_set};
+    return catalog_set_membership_options(d->cx, d->v, role, d->s->role, options);
+}
+
+/* Sets *out_is to whether the membership is such a row, and the current role is its member. */
+static Status is_own_creator_row(Ddl *d, const CatRow *membership, bool *out_is)
+{
+    const HeapValue *row = membership->values;
+    CreatorPower power = CREATOR_NONE;
+    if (row[pg_auth_members_admin_option].u8 && cat_get_oid(&row[pg_auth_members_member]) == d->s->role &&
+        cat_get_oid(&row[pg_auth_members_grantor]) == OID_ADMIN) {
+        TRY(creator_power(d, &power));
+    }
+    *out_is = power == CREATOR_LIMITED;
+    return ST_OK;
+}
+
+Status role_add_creator(Ddl *d, Oid role)
+{
+    const Str options = setting_str(d->s->settings, SETTING_createrole_self_grant);
+    const HeapValue row[] = {cat_oid(role), cat_oid(d->s->role), cat_oid(OID_ADMIN), cat_bool(true)};
+    bool is_circular = false;
+    TRY(catalog_is_member(d->cx, d->v, role, d->s->role, CAT_GRANTED, &is_circular));
+    if (is_circular) {
+        return refuse_circle(d, role, d->s->role);
+    }
+    TRY(cat_insert(d->cx, d->v, CAT_pg_auth_members, row));
+    return set_self_grant(d, role, setting_list_has(options, STR_LIT("inherit")), setting_list_has(options, STR_LIT("set")));
+}
+
+/* ---- one membership ---- */
 
 /* `quiet`: the statement changes options too, so it is no mistake that the membership exists. */
 static Status add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor, bool quiet)
@@ -55,8 +129,7 @@ static Status add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor, 
     }
     TRY(catalog_is_member(d->cx, d->v, role, member, CAT_GRANTED, &loop));
     if (loop) {
-        return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "role \"%s\" is a member of role \"%s\"", role_text,
-                        member_text);
+        return refuse_circle(d, role, member);
     }
     TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
     HeapValue row[] = {key[0], key[1], cat_oid(grantor), cat_bool(admin)};
@@ -65,6 +138,13 @@ static Status add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor, 
             TRY(code_privileges_note_administrator(d->s));
         }
         return cat_insert(d->cx, d->v, CAT_pg_auth_members, row);
+    }
+    bool is_creators = false;
+    TRY(is_own_creator_row(d, &old, &is_creators));
+    if (is_creators && !quiet) {
+        CatObject me;
+        TRY(catalog_object(d->cx, d->v, CAT_ROLE, member, &me));
+        return set_self_grant(d, role, me.inherit, true);
     }
     if (!admin || old.values[pg_auth_members_admin_option].u8) {
         if (!quiet) {
@@ -95,6 +175,11 @@ Status role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only)
                        role_text);
         return ST_OK;
     }
+    bool is_creators = false;
+    TRY(is_own_creator_row(d, &old, &is_creators));
+    if (is_creators) {
+        return admin_only ? ST_OK : set_self_grant(d, role, false, false);
+    }
     if (!admin_only) {
         TRY(catalog_set_membership_options(d->cx, d->v, role, member, (MembershipOptions){0}));
         return cat_delete(d->cx, d->v, CAT_pg_auth_members, &old);
@@ -121,9 +206,9 @@ static Status may_grant(Ddl *d, const CatObject *role)
     if (role->superuser && !d->s->superuser) {
         return role_refuse(d, "must be superuser to alter superusers");
     }
-    TRY(role_may_manage(d, role->oid, &allowed));
+    TRY(manages_members(d, role->oid, &allowed));
     if (!allowed) {
-        TRY(catalog_is_admin(d->cx, d->v, d->s->role, role->oid, &allowed));
+        TRY(has_admin_option(d, role->oid, &allowed));
     }
     return allowed ? ST_OK
                    : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must have admin option on role \"%s\"", role->name);
@@ -171,6 +256,25 @@ static Status change_options(Ddl *d, const MemberOptions *o, Oid role, Oid membe
     return catalog_set_membership_options(d->cx, d->v, role, member, options);
 }
 
+/* A creator's first grant to itself is a new one in PostgreSQL, so the options that it omits have their defaults. */
+static Status complete_self_grant(Ddl *d, const CatRow *membership, MemberOptions *io)
+{
+    MembershipOptions old;
+    CatObject me;
+    bool is_creators = false;
+    TRY(is_own_creator_row(d, membership, &is_creators));
+    if (!is_creators) {
+        return ST_OK;
+    }
+    TRY(catalog_membership_options(d->cx, d->v, cat_get_oid(&membership->values[pg_auth_members_roleid]), d->s->role, &old));
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, d->s->role, &me));
+    if (old.no_set && old.inherits == INHERITS_NEVER) {
+        io->set |= !io->no_set;
+        io->inherit |= !io->no_inherit && me.inherit;
+    }
+    return ST_OK;
+}
+
 static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid member, Oid grantor)
 {
     const HeapValue key[] = {cat_oid(role), cat_oid(member)};
@@ -181,6 +285,9 @@ static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid
     const bool has_options = o.inherit || o.no_inherit || o.set || o.no_set;
     if (!q->is_grant && (!has_options || old.values == NULL)) {
         return role_drop_member(d, role, member, o.no_admin);
+    }
+    if (q->is_grant && has_options && old.values != NULL) {
+        TRY(complete_self_grant(d, &old, &o));
     }
     if (o.no_admin && old.values != NULL && old.values[pg_auth_members_admin_option].u8) {
         TRY(role_drop_member(d, role, member, true));

@@ -4,10 +4,11 @@
  * Four rows may hold for a session; what is more special wins: everywhere < the database < the role < the role in this database. What the
  * client says when it connects comes above all.
  */
-#include "catalog/find_rows.h"
-#include "ddl/ddl_int.h"
+#include "ddl/role/stored_settings.h"
 
+#include "catalog/find_rows.h"
 #include "catalog/shard/oid_tape.h"
+#include "ddl/role/creator_limits.h"
 #include "session/access/setting_rights.h"
 #include "settings/value.h"
 #include "types/array/array.h"
@@ -26,10 +27,29 @@ static bool is_named(Str entry, Str name)
     return entry.len > name.len && entry.p[name.len] == '=' && str_eq_ascii_nocase((Str){entry.p, name.len}, name);
 }
 
-static Status find_row(Ctx *cx, CatView *v, Oid database, Oid role, CatRow *out)
+Status stored_settings_row(Ctx *cx, CatView *v, Oid database, Oid role, CatRow *out_row)
 {
     HeapValue key[2] = {cat_oid(database), cat_oid(role)};
-    return cat_find_one(cx, v, pg_db_role_setting_databaseid_rol_index, key, 2, out);
+    return cat_find_one(cx, v, pg_db_role_setting_databaseid_rol_index, key, 2, out_row);
+}
+
+Str stored_settings_value(const CatRow *row, Str name)
+{
+    ArrayView list;
+    if (row->values == NULL || row->values[pg_db_role_setting_setconfig].state != HEAP_PRESENT) {
+        return (Str){0};
+    }
+    ASSERT(name.len >= sizeof(StrView)); /* So the entry is not inline in `element`, and outlives it. */
+    read_array(row, &list);
+    for (uint32_t i = 0; i < list.n; i++) {
+        StrView element;
+        array_element(&list, i, &element);
+        const Str entry = strview_str(&element);
+        if (is_named(entry, name)) {
+            return (Str){entry.p + name.len + 1, entry.len - name.len - 1};
+        }
+    }
+    return (Str){0};
 }
 
 /* ---- ALTER ... SET ---- */
@@ -65,7 +85,10 @@ static Status check_value(Ddl *d, Oid role, Str name, Str *io_value, StrBuf *can
     return p != NULL ? ST_OK : ctx_nomem(d->cx, io_value->len);
 }
 
-/* RESET ALL (name p NULL) leaves the settings that the current role may not change, as in PostgreSQL. */
+/*
+ * RESET ALL (name p NULL) leaves the settings that the current role may not change, as in PostgreSQL. It also leaves the
+ * limits of CREATEROLE, which are no setting there.
+ */
 static Status is_removed(Ddl *d, Oid role, Str entry, Str name, bool *out)
 {
     if (name.p != NULL) {
@@ -74,6 +97,10 @@ static Status is_removed(Ddl *d, Oid role, Str entry, Str name, bool *out)
     }
     const char *equals = memchr(entry.p, '=', entry.len);
     entry.len = equals != NULL ? (size_t)(equals - entry.p) : entry.len;
+    if (creator_limits_is_mark(entry)) {
+        *out = false;
+        return ST_OK;
+    }
     return session_can_set(d->s, setting_find(entry), target_of(d, role), out);
 }
 
@@ -96,14 +123,14 @@ static Status keep_others(Ddl *d, Oid role, const CatRow *row, Str name, ArrayBu
     return ST_OK;
 }
 
-/* `value` p NULL: takes the setting out; name p NULL: all of them. */
-static Status store(Ddl *d, Oid database, Oid role, Str name, Str value)
+/* A `name` whose p is NULL stands for RESET ALL. */
+Status stored_settings_put(Ddl *d, Oid database, Oid role, Str name, Str value)
 {
     CatRow row;
     ArrayBuilder b;
     StrView array;
     array_builder_init(&b, d->cx->arena, OID_TEXT);
-    TRY(find_row(d->cx, d->v, database, role, &row));
+    TRY(stored_settings_row(d->cx, d->v, database, role, &row));
     TRY(keep_others(d, role, &row, name, &b));
     if (value.p != NULL) {
         const char *text = ddl_text(d, "%s=%.*s", name.p, (int)value.len, value.p);
@@ -135,8 +162,11 @@ STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableS
 {
     StrBuf text, canonical;
     Str value = {0};
+    if (role == 0 && (set->kind == AST_SET_RESET_ALL || setting_find(set->name) == SETTING_postgres_version)) {
+        TRY(creator_limits_outlast_database(d, database));
+    }
     if (set->kind == AST_SET_RESET_ALL) {
-        return store(d, database, role, (Str){0}, value);
+        return stored_settings_put(d, database, role, (Str){0}, value);
     }
     if (set->kind == AST_SET_MULTI) {
         return ddl_unsupported(d, -1, "SET TRANSACTION as a stored setting");
@@ -150,11 +180,12 @@ STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableS
         st = st == ST_OK ? tape_agree_text(d->cx, d->v, &value) : st; /* FROM CURRENT */
     }
     if (st == ST_OK) {
-        st = check_value(d, role, set->name, &value, &canonical);
+        st = creator_limits_is_mark(set->name) ? creator_limits_check_mark(d, database, role, value)
+                                               : check_value(d, role, set->name, &value, &canonical);
     }
     if (st == ST_OK) {
         SettingId id = setting_find(set->name); /* "TimeZone", however it was written */
-        st = store(d, database, role, id != SETTING_COUNT ? str_from(setting_defs[id].name) : set->name, value);
+        st = stored_settings_put(d, database, role, id != SETTING_COUNT ? str_from(setting_defs[id].name) : set->name, value);
     }
     strbuf_done(&text);
     strbuf_done(&canonical);
@@ -166,6 +197,9 @@ STATUS stored_settings_drop(Ddl *d, Oid database, Oid role)
     CatRowSet rows;
     HeapValue key = cat_oid(database);
     ASSERT((database == 0) != (role == 0));
+    if (database != 0) {
+        TRY(creator_limits_outlast_database(d, database));
+    }
     const CatIndexNo index = pg_db_role_setting_databaseid_rol_index;
     TRY(role != 0 ? cat_find_ending_in(d->cx, d->v, index, NULL, 0, (CatOids){&role, 1}, &rows)
                   : cat_find(d->cx, d->v, index, &key, 1, &rows));
@@ -203,7 +237,7 @@ STATUS stored_settings_apply(Session *s, Oid database, Oid role)
     for (unsigned i = 0; i < ARRAY_LEN(rows); i++) {
         CatRow row;
         ArrayView list;
-        TRY(find_row(&s->cx, &s->view, rows[i].database, rows[i].role, &row));
+        TRY(stored_settings_row(&s->cx, &s->view, rows[i].database, rows[i].role, &row));
         if (row.values == NULL || row.values[pg_db_role_setting_setconfig].state != HEAP_PRESENT) {
             continue;
         }

@@ -288,6 +288,7 @@ static Status put_interval(Session *s, const AstTypeCast *cast, StrBuf *out)
 static bool is_plain_list(SettingId id)
 {
     switch (id) {
+    case SETTING_createrole_self_grant:
     case SETTING_DateStyle:
     case SETTING_listen_addresses:
     case SETTING_log_destination:
