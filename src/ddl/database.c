@@ -532,12 +532,12 @@ STATUS database_set_owner(Ddl *d, Str name, Oid owner)
     CatObject o;
     TRY(find_owned(d, name, &o));
     TRY(ddl_may_give_to(d, owner));
-    TRY(may_create_databases(d, "permission denied to change owner of database"));
-    return update_row(d, o.oid, NULL, (Str){0}, owner);
+    return database_change_owner(d, o.oid, owner);
 }
 
 STATUS database_change_owner(Ddl *d, Oid database, Oid owner)
 {
+    TRY(may_create_databases(d, "permission denied to change owner of database"));
     return update_row(d, database, NULL, (Str){0}, owner);
 }
 

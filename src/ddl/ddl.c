@@ -464,12 +464,17 @@ STATUS ddl_role(Ddl *d, const AstRoleSpec *spec, Oid *out_role)
                       : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
 }
 
+STATUS ddl_can_give_to(Ddl *d, Oid role, bool *out_may)
+{
+    TRY(catalog_is_member(d->cx, d->v, d->s->role, role, CAT_MEMBER, out_may));
+    return *out_may ? ST_OK : catalog_acts_for(d->cx, d->v, d->s->role, role, out_may);
+}
+
 STATUS ddl_may_give_to(Ddl *d, Oid role)
 {
     CatObject o;
     bool may;
-    TRY(catalog_is_member(d->cx, d->v, d->s->role, role, CAT_MEMBER, &may));
-    TRY(may ? ST_OK : catalog_acts_for(d->cx, d->v, d->s->role, role, &may));
+    TRY(ddl_can_give_to(d, role, &may));
     TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &o));
     return may ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be member of role \"%s\"", o.name);
 }

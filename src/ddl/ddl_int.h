@@ -49,6 +49,7 @@ typedef struct Ddl {
     DdlHeld *held;
     bool only;                 /* ALTER TABLE ONLY */
     bool maintains;            /* VACUUM and the like: a role with MAINTAIN counts as the owner */
+    bool rebinds;              /* Stored expressions are bound again, so their types need no USAGE. */
     bool quiet;                /* DROP tells nobody what goes with it */
     SysIndexProgress progress; /* of the index at hand */
 } Ddl;
@@ -112,6 +113,7 @@ STATUS ddl_lock_object(Ddl *d, CatKind kind, Oid oid, LockMode mode);
 STATUS ddl_lock_named(Ddl *d, CatKind kind, Oid schema, Str name, LockMode mode, CatObject *out);
 /* 42501 unless the current role is a member of `role`, so that it may give things to it. */
 STATUS ddl_may_give_to(Ddl *d, Oid role);
+STATUS ddl_can_give_to(Ddl *d, Oid role, bool *out_may); /* The same as a question. */
 /* The same for an object of this schema, in which the new owner must be able to make it himself. */
 STATUS ddl_may_give_in(Ddl *d, Oid role, Oid schema);
 
@@ -350,7 +352,8 @@ STATUS ddl_create_composite(Ddl *d, const AstCompositeTypeStmt *stmt);
 STATUS ddl_alter_enum(Ddl *d, const AstAlterEnumStmt *stmt);
 STATUS ddl_type_named(Ddl *d, const AstNames *names, CatObject *out); /* 42704, 3F000 */
 STATUS ddl_keep_type(Ddl *d, Oid type);       /* against its being dropped; 42704 if it has been, 42501 without USAGE */
-STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type);     /* kept, and noted: the object's text names it */
+STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type);     /* the same, and noted: its text names it */
+STATUS ddl_may_use_type(Ddl *d, Oid type);    /* 42501 without USAGE */
 STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... locked, to be changed */
 /*
  * A column of a table or materialized view that holds values of the type, on its own or inside others; oid 0: there is none. `skip` may pass over columns.
@@ -398,8 +401,17 @@ STATUS grant_change_acl(Ddl *d, const GrantTerms *t, AclMode modes, Oid owner, O
 /* What ALL stands for. GRANT includes MAINTAIN only under postgres_version 17; REVOKE always does. */
 AclMode grant_all_modes(const Ddl *d, const GrantTerms *t, char kind);
 AclMode grant_mode_named(Str name); /* 0: there is none */
-/* Takes out the role's privileges and those that it granted. `heir`, unless 0, gets the former without grant options. */
-STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Oid heir, Acl *io, bool *out_changed);
+
+/* What DROP OWNED asks of one object's ACL. */
+typedef struct GrantStrip {
+    Oid role;
+    Oid heir; /* Unless it is 0, it gets the role's privileges from an owner, without grant options. */
+    Oid owner;
+    Str name;      /* of the object */
+    bool as_owner; /* The current role counts as the object's owner. */
+} GrantStrip;
+/* Takes out those of the role's privileges that the current role could revoke, and warns if others remain. */
+STATUS grant_strip_acl(Ddl *d, const GrantStrip *strip, Acl *io, bool *out_changed);
 
 /* grant_column.c. table_acl: as it was before the statement; `taken`: what a REVOKE takes from the whole table. */
 STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken,
@@ -408,7 +420,7 @@ STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *ta
 STATUS grant_columns_have_option(Ddl *d, Oid table, Oid owner, bool *out);
 STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role, Oid heir);
 
-/* Takes from the role all privileges on an object of pg_class, pg_namespace or pg_database, and those it granted. */
+/* Applies grant_strip_acl to an object of this catalog. */
 STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role, Oid heir);
 
 /* default_acl.c */
@@ -454,8 +466,8 @@ STATUS database_alter(Ddl *d, const AstAlterDatabaseStmt *q);
 STATUS database_alter_set(Ddl *d, const AstAlterDatabaseSetStmt *q);
 STATUS database_rename(Ddl *d, Str old_name, Str new_name);
 STATUS database_set_owner(Ddl *d, Str name, Oid owner);
-STATUS ddl_set_schema_owner(Ddl *d, Oid schema, Oid owner); /* ddl_alter.c; asks for no right */
-STATUS database_change_owner(Ddl *d, Oid database, Oid owner);
+STATUS ddl_set_schema_owner(Ddl *d, Oid schema, Oid owner); /* ddl_alter.c; needs CREATE on the database */
+STATUS database_change_owner(Ddl *d, Oid database, Oid owner); /* needs CREATEDB */
 /* ---- analyze.c ---- */
 
 /* Statistics of the table and of the columns named (none: of all). */

@@ -315,6 +315,9 @@ STATUS ddl_create_view(Ddl *d, const AstViewStmt *q)
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "CREATE VIEW specifies more column names than columns");
     }
     TRY(ddl_view_columns(d, &def, &q->columns, &columns));
+    for (uint32_t i = 0; i < def.columns.n; i++) {
+        TRY(ddl_may_use_type(d, columns[i].type));
+    }
     view.text = def.text;
     view.columns = columns;
     view.n_columns = def.columns.n;

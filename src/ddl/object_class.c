@@ -304,6 +304,7 @@ Status object_drop(Ddl *d, const AstDropStmt *q)
 
 Status object_rename(Ddl *d, const AstRenameStmt *q)
 {
+    d->rebinds = true;
     const ObjectClass *c = object_class_of_kind(q->kind);
     Str parts[3];
     AstName on_table = {.node = {AST_NAME, -1}, .names = {parts, 0}};

@@ -249,6 +249,7 @@ static Status renew(Session *s, CatAddress object, Status (*pass)(Renewal *r))
     Status st = ddl_begin(&d, s, STR_LIT(""), tag);
     Renewal r = {.d = &d, .object = object, .needed = {.budget = d.cx->budget}};
     d.bind.text = NULL;
+    d.rebinds = true;
     u64map_init(&r.states, d.cx->budget);
     if (st == ST_OK) {
         st = open_and_renew(&r, pass);

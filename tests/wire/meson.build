@@ -118,6 +118,8 @@ wire_scripts = [
   'test_code_privileges',
   'test_hidden_rows',
   'test_role_bounds',
+  'test_role_creators',
+  'test_owned_objects',
   'test_row_locks',
   'test_saved_files',
   'test_sealed_scratch',

@@ -13,7 +13,8 @@ from shards import Shards
 FILES = {"x.control": "default_version = '1'\nrelocatable = true\nrequires = 'cube'",
          "x--1.sql": "create table conf (k serial); select pg_extension_config_dump('conf', '');"
                      "create function f() returns int return 1;",
-         "x--1--2.sql": "drop function f(); create function g() returns int return 2;"}
+         "x--1--2.sql": "drop function f(); create function g() returns int return 2;",
+         "y.control": "default_version = '1'", "y--1.sql": "select 1 -- in @extschema@"}
 
 
 def an_extension_is_installed_updated_moved_and_dropped():
@@ -25,6 +26,16 @@ def an_extension_is_installed_updated_moved_and_dropped():
     expect(c, "select extversion, extconfig::regclass[], s.g() from pg_extension where extname = 'x'", "2|{s.conf}|2")
     c.query("alter extension x drop function s.g(); drop extension x")
     expect(c, "select to_regclass('s.conf'), s.g()", "|2")
+
+
+def a_script_keeps_the_name_of_its_schema():
+    c, other = SERVER.connect(), SERVER.connect()
+    for name in "a\nb", "a--b", "a/*b", "a*/b", "a'b":
+        fails(c, f'create schema "{name}"; create extension y schema "{name}"', "22P02")
+    c.query("create schema home")
+    c.query("begin; create extension y schema home")
+    fails(other, "set lock_timeout = 10; alter schema home rename to away", "55P03")
+    c.query("rollback; drop schema home")
 
 
 def a_job_has_the_rights_of_its_owner():
@@ -55,4 +66,4 @@ if __name__ == "__main__":
             pathlib.Path(folder, name).write_text(text, encoding="utf-8")
         with Shards(sys.argv[1], "--set", f"extension_directory={folder}", groups=2) as SERVER:
             tap.run(an_extension_is_installed_updated_moved_and_dropped, a_job_has_the_rights_of_its_owner,
-                    views_keep_the_version_of_their_catalogs)
+                    a_script_keeps_the_name_of_its_schema, views_keep_the_version_of_their_catalogs)

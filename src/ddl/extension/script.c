@@ -25,6 +25,13 @@ static Status name_of(Ddl *d, CatKind kind, Oid oid, const char **out_name)
     return *out_name != NULL ? ST_OK : ST_OUT_OF_MEMORY;
 }
 
+/* The script finds the schema by its name, so nobody may rename it and put another in its place. */
+static Status lock_schema(Ddl *d, Oid schema, const char **out_name)
+{
+    TRY(ddl_lock_object(d, CAT_SCHEMA, schema, LOCK_ACCESS_SHARE));
+    return name_of(d, CAT_SCHEMA, schema, out_name);
+}
+
 /* The schema of prerequisite i, for the search path and for @extschema:name@. */
 static Status add_prerequisite(Ddl *d, const ExtensionRow *x, uint32_t i, Substitution *out, StrBuf *path)
 {
@@ -34,7 +41,7 @@ static Status add_prerequisite(Ddl *d, const ExtensionRow *x, uint32_t i, Substi
     const Oid schema = cat_get_oid(&row.values[pg_extension_extnamespace]);
     const Str name = cat_get_str(&row.values[pg_extension_extname]);
     *out = (Substitution){ddl_text(d, "@extschema:%.*s@", (int)name.len, name.p), NULL, true};
-    TRY(out->word != NULL ? name_of(d, CAT_SCHEMA, schema, &out->value) : ST_OUT_OF_MEMORY);
+    TRY(out->word != NULL ? lock_schema(d, schema, &out->value) : ST_OUT_OF_MEMORY);
     if (schema != OID_PG_CATALOG) { /* which is searched first unless it is named */
         strbuf_puts(path, ", ");
         catalog_quote(str_from(out->value), path);
@@ -50,7 +57,7 @@ static Status list_substitutions(Ddl *d, const ExtensionControl *control, const 
     Substitution *v = ARENA_ARRAY(d->cx->arena, Substitution, FIXED_WORDS + x->n_required);
     const char *schema = NULL, *owner = NULL;
     uint32_t n = 0;
-    TRY(v != NULL ? name_of(d, CAT_SCHEMA, x->schema, &schema) : ctx_nomem(d->cx, sizeof *v));
+    TRY(v != NULL ? lock_schema(d, x->schema, &schema) : ctx_nomem(d->cx, sizeof *v));
     TRY(name_of(d, CAT_ROLE, d->s->role, &owner));
     v[n++] = (Substitution){"@extowner@", owner, true};
     if (!control->is_relocatable) {
@@ -73,7 +80,7 @@ static bool begins_with(Str text, const char *word)
     return text.p[0] == word[0] && text.len >= strlen(word) && memcmp(text.p, word, strlen(word)) == 0;
 }
 
-/* A script may have the word inside a string of any kind, which a name with one of these characters could end. */
+/* A script may have the word inside a string or a comment of any kind, which the name must not end or begin. */
 static Status put_value(Ddl *d, const ExtensionRow *x, const Substitution *s, StrBuf *out)
 {
     static const char quoting[] = "\"$'\\";
@@ -85,6 +92,13 @@ static Status put_value(Ddl *d, const ExtensionRow *x, const Substitution *s, St
         return ddl_fail(d, -1, ST_INVALID_TEXT_REPRESENTATION,
                         "invalid character in %s of extension \"%s\": must not contain any of \"%s\"", s->word,
                         x->name.p, quoting);
+    }
+    if (strpbrk(s->value, "\n\r") != NULL || strstr(s->value, "--") != NULL || strstr(s->value, "/*") != NULL ||
+        strstr(s->value, "*/") != NULL) {
+        return ddl_fail(
+            d, -1, ST_INVALID_TEXT_REPRESENTATION,
+            "invalid string in %s of extension \"%s\": must not contain a line break, \"--\", \"/*\" or \"*/\"",
+            s->word, x->name.p);
     }
     catalog_quote(str_from(s->value), out);
     return ST_OK;

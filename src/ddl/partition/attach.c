@@ -93,6 +93,7 @@ STATUS ddl_attach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
     for (uint32_t i = 0; i < tables.n; i++) {
         TRY(ddl_keep_author(d, parent, tables.v[i]->oid, false));
     }
+    d->rebinds = true; /* The partition gets copies of its parent's indexes and triggers. */
     return ddl_link_partition(d, parent, child->oid, &bound);
 }
 

@@ -255,6 +255,15 @@ Status default_acl_forget_role(Ddl *d, Oid oid, Oid role)
     if (owner == role) {
         return cat_delete(d->cx, d->v, CAT_pg_default_acl, &row);
     }
+    bool may = false;
+    TRY(ddl_can_give_to(d, owner, &may));
+    if (!may) {
+        CatObject other;
+        TRY(catalog_object(d->cx, d->v, CAT_ROLE, owner, &other));
+        session_notice(d->s, "WARNING", ST_PRIVILEGE_NOT_REVOKED, NULL,
+                       "no default privileges of role \"%s\" could be revoked", other.name);
+        return ST_OK;
+    }
     TRY(acl_read(d->cx, d->v, k->acl, owner, &r[pg_default_acl_defaclacl], &acl));
     const AclItem all = {role, owner, (1u << ACL_BITS) - 1, (1u << ACL_BITS) - 1};
     const uint32_t before = acl.n;

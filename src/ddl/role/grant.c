@@ -434,15 +434,23 @@ static const char *kind_word(const Target *t, const HeapValue *row)
     }
 }
 
+enum { OID_TEXT_BYTES = 16 };
+
+/* A large object has no name, so its OID is written into `number`. */
+static Str name_of(const Secured *s, Oid oid, const HeapValue *row, char number[OID_TEXT_BYTES])
+{
+    (void)snprintf(number, OID_TEXT_BYTES, "%u", oid);
+    return s->name != 0 ? cat_get_str(&row[s->name]) : str_from(number);
+}
+
 /* Who may grant nothing of it hears so; nobody else learns more of an object that he has no rights on (restrict_and_check_grant). */
 static Status tell_missing(const Grant *g, const Target *t, const HeapValue *row, AclMode wanted, AclMode grantable)
 {
     Ddl *d = g->d;
     const Secured columns = secured_in(t->table), *s = &columns;
     AclMode all = acl_possible(t->kind), allowed, may_grant;
-    char number[16];
-    (void)snprintf(number, sizeof number, "%u", t->oid);
-    const Str name = s->name != 0 ? cat_get_str(&row[s->name]) : str_from(number);
+    char number[OID_TEXT_BYTES];
+    const Str name = name_of(s, t->oid, row, number);
     if (grantable == 0) {
         const CatSecured object = {t->kind, t->oid, cat_get_oid(&row[s->owner]), &row[s->acl]};
         TRY(catalog_rights(d->cx, d->v, &object, d->s->role, all, &allowed, &may_grant));
@@ -547,20 +555,41 @@ STATUS ddl_grant(Ddl *d, const AstGrantStmt *q)
     return st == ST_OK ? catalog_settle_loans(d->cx, d->v) : st;
 }
 
-/* What it granted goes with its own options, but for what it granted as the owner it no longer is. */
-STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Oid heir, Acl *io, bool *out_changed)
+/* ---- DROP OWNED ---- */
+
+/* Only an owner also removes what the role has granted to others. */
+static Status is_stripped(Ddl *d, const GrantStrip *strip, const AclItem *item, bool *out_is)
 {
+    *out_is = strip->as_owner && (item->grantee == strip->role || item->grantor == strip->role);
+    return !strip->as_owner && item->grantee == strip->role ? session_has_role(d->s, item->grantor, out_is) : ST_OK;
+}
+
+/* What it granted goes with its own options, but for what it granted as the owner it no longer is. */
+STATUS grant_strip_acl(Ddl *d, const GrantStrip *strip, Acl *io, bool *out_changed)
+{
+    const Oid owner = strip->owner, role = strip->role;
+    bool keeps_some = false;
     *out_changed = false;
     for (uint32_t i = 0; owner != role && i < io->n;) {
         AclItem item = io->items[i++];
-        if (item.grantee == role || item.grantor == role) {
-            const AclItem inherited = {heir, owner, item.granted, 0}; /* so the grantor can lose its option */
-            TRY(heir != 0 && item.grantor != role ? acl_give(d->cx, d->v, owner, &inherited, io) : ST_OK);
+        bool goes = false;
+        TRY(is_stripped(d, strip, &item, &goes));
+        keeps_some |= !goes && item.grantee == role;
+        if (goes) {
+            const AclItem inherited = {strip->heir, owner, item.granted, 0}; /* so the grantor can lose its option */
+            if (strip->heir != 0 && item.grantor != role && strip->as_owner) {
+                TRY(acl_give(d->cx, d->v, owner, &inherited, io));
+            }
             item.granted = item.grantable = (1u << ACL_BITS) - 1;
             TRY(acl_take(d->cx, d->v, owner, &item, true, io));
             *out_changed = true;
+            keeps_some = false;
             i = 0;
         }
+    }
+    if (keeps_some) {
+        session_notice(d->s, "WARNING", ST_PRIVILEGE_NOT_REVOKED, NULL, "%s privileges could be revoked for \"%.*s\"",
+                       *out_changed ? "not all" : "no", (int)strip->name.len, strip->name.p);
     }
     return ST_OK;
 }
@@ -576,8 +605,10 @@ STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role, Oid heir)
     if (row.values == NULL || row.values[s->acl].state != HEAP_PRESENT) {
         return ST_OK;
     }
-    Oid owner = cat_get_oid(&row.values[s->owner]);
-    TRY(acl_read(d->cx, d->v, 'r', owner, &row.values[s->acl], &acl));
-    TRY(grant_strip_acl(d, owner, role, heir, &acl, &changed));
+    char number[OID_TEXT_BYTES];
+    GrantStrip strip = {role, heir, cat_get_oid(&row.values[s->owner]), name_of(s, oid, row.values, number), false};
+    TRY(ddl_owns(d, oid, strip.owner, &strip.as_owner));
+    TRY(acl_read(d->cx, d->v, 'r', strip.owner, &row.values[s->acl], &acl));
+    TRY(grant_strip_acl(d, &strip, &acl, &changed));
     return changed ? write_acl(d, s, oid, &row, &acl) : ST_OK;
 }

@@ -148,6 +148,8 @@ STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role, Oid heir)
     const CatRelation *rel = NULL;
     CatRowSet rows;
     TRY(ddl_again(d, table, &rel));
+    GrantStrip strip = {role, heir, rel->owner, str_from(rel->name), false};
+    TRY(ddl_owns(d, table, rel->owner, &strip.as_owner));
     TRY(find_columns(d, table, &rows));
     for (uint32_t i = 0; i < rows.n; i++) {
         const HeapValue *r = rows.rows[i].values;
@@ -155,7 +157,7 @@ STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role, Oid heir)
         bool changed = false;
         if (r[pg_attribute_attacl].state == HEAP_PRESENT) {
             TRY(acl_read(d->cx, d->v, 'c', rel->owner, &r[pg_attribute_attacl], &acl));
-            TRY(grant_strip_acl(d, rel->owner, role, heir, &acl, &changed));
+            TRY(grant_strip_acl(d, &strip, &acl, &changed));
             TRY(changed ? write_acl(d, table, (int16_t)r[pg_attribute_attnum].u16, &acl) : ST_OK);
         }
     }

@@ -98,6 +98,8 @@ Status parameter_forget_role(Ddl *d, Oid oid, Oid role, Oid heir)
         return ST_OK;
     }
     TRY(acl_read(d->cx, d->v, 'p', OID_ADMIN, &row.values[pg_parameter_acl_paracl], &acl));
-    TRY(grant_strip_acl(d, OID_ADMIN, role, heir, &acl, &changed));
-    return changed ? store(d, cat_get_str(&row.values[pg_parameter_acl_parname]), &row, &acl) : ST_OK;
+    const GrantStrip strip = {role, heir, OID_ADMIN, cat_get_str(&row.values[pg_parameter_acl_parname]),
+                              d->s->superuser};
+    TRY(grant_strip_acl(d, &strip, &acl, &changed));
+    return changed ? store(d, strip.name, &row, &acl) : ST_OK;
 }

@@ -271,6 +271,17 @@ STATUS ddl_drop_owned(Ddl *d, const AstDropOwnedStmt *q)
 
 /* ---- REASSIGN OWNED ---- */
 
+/* As in PostgreSQL, the new owner needs CREATE on the object's schema, which it does not for a relation or a type. */
+static Status reassign_of_class(Ddl *d, const ObjectClass *c, Oid oid, Oid owner)
+{
+    CatRow row;
+    TRY(object_row(d, c, oid, &row));
+    if (row.values != NULL && c->schema != 0 && c != &EXTENSION_CLASS) {
+        TRY(ddl_may_give_in(d, owner, cat_get_oid(&row.values[c->schema])));
+    }
+    return object_set_owner(d, c, oid, owner);
+}
+
 static Status reassign(Ddl *d, const Item *item, Oid owner)
 {
     bool gone;
@@ -283,7 +294,7 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
     }
     const ObjectClass *c = object_class_of_table(item->table);
     if (c != NULL) {
-        return object_set_owner(d, c, item->oid, owner);
+        return reassign_of_class(d, c, item->oid, owner);
     }
     switch (item->table) {
     case CAT_pg_class: return catalog_set_owner(d->cx, d->v, item->oid, owner);
@@ -339,7 +350,7 @@ STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *q)
     }
     TRY(find_roles(d, &q->roles, "reassign", roles));
     TRY(ddl_role(d, q->new_role, &owner));
-    TRY(may_dispose_for(d, owner, &may));
+    TRY(ddl_can_give_to(d, owner, &may));
     if (!may) {
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to reassign objects");
     }
@@ -347,7 +358,7 @@ STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *q)
     for (uint32_t i = 0; st == ST_OK && i < q->roles.count; i++) {
         items.role = roles[i];
         items.list.n = 0;
-        st = find_items(&items);
+        st = roles[i] != owner ? find_items(&items) : ST_OK;
         st = st == ST_OK ? keep_authors(&items, owner) : st;
         for (size_t k = 0; st == ST_OK && k < items.list.n; k++) {
             st = reassign(d, &items.list.v[k], owner);

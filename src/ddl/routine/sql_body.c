@@ -171,7 +171,10 @@ Status routine_bind_named(Ddl *d, const CatRow *row)
 {
     StrBuf text;
     strbuf_init(&text, d->cx->budget);
+    const bool rebound = d->rebinds;
+    d->rebinds = true;
     const Status st = replace_named(d, row, &text);
+    d->rebinds = rebound;
     strbuf_done(&text);
     return st;
 }

@@ -193,9 +193,6 @@ Status ddl_depends_on_routines(Ddl *d, CatAddress object, const CatAddress *rout
 
 static Status depend_on_type(Ddl *d, CatAddress routine, Oid type)
 {
-    CatObject o = {0};
-    TRY(type >= OID_FIRST_NORMAL ? catalog_object(d->cx, d->v, CAT_TYPE, type, &o) : ST_OK);
-    TRY(o.oid != 0 && o.element == 0 ? catalog_may_use_object(d->cx, d->v, CAT_TYPE, type, ACL_USAGE) : ST_OK);
     return object_depend(d, routine, (CatAddress){CLASS_TYPE, type, 0});
 }
 

@@ -986,8 +986,12 @@ static Status rename_schema(Ddl *d, Str old_name, Str new_name)
         return st;
     }
     HeapValue key = cat_oid(o.oid);
+    TRY(ddl_lock_object(d, CAT_SCHEMA, o.oid, LOCK_ACCESS_EXCLUSIVE)); /* An extension's script may be using the name. */
     TRY(bodies_release_name(d, (CatAddress){CLASS_NAMESPACE, o.oid, 0}, old_name));
     TRY(cat_find_one(d->cx, d->v, pg_namespace_oid_index, &key, 1, &row));
+    if (row.values == NULL) { /* It was dropped while we waited. */
+        return ddl_fail(d, -1, ST_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist", old_name.p);
+    }
     session_types_changed(d->s); /* all plans go: their qualified names may mean something else now */
     const CatSet set = {pg_namespace_nspname, cat_str(new_name)};
     return cat_set(d->cx, d->v, CAT_pg_namespace, &row, &set, 1);
@@ -1039,6 +1043,9 @@ STATUS ddl_set_schema_owner(Ddl *d, Oid schema, Oid owner)
     CatRow row;
     HeapValue key = cat_oid(schema);
     TRY(cat_find_one(d->cx, d->v, pg_namespace_oid_index, &key, 1, &row));
+    if (cat_get_oid(&row.values[pg_namespace_nspowner]) != owner) {
+        TRY(catalog_may_use_object(d->cx, d->v, CAT_DATABASE, d->v->database, ACL_CREATE));
+    }
     CatSet sets[] = {{pg_namespace_nspowner, cat_oid(owner)}, {pg_namespace_nspacl, row.values[pg_namespace_nspacl]}};
     TRY(acl_change_owner(d->cx, d->v, cat_get_oid(&row.values[pg_namespace_nspowner]), owner, &sets[1].value));
     return cat_set(d->cx, d->v, CAT_pg_namespace, &row, sets, ARRAY_LEN(sets));

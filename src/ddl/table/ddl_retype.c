@@ -717,6 +717,7 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     if (r.n == 0) {
         return ST_OK;
     }
+    d->rebinds = true;
     TRY(drop_computed_indexes(&r));
     TRY(change_catalog(&r));
     for (uint16_t i = 0; i < found->n_indexes; i++) {
@@ -734,7 +735,9 @@ STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands
     for (uint32_t i = 0; i < r.n_remade; i++) {
         TRY(make_again(&r, &r.remade[i]));
     }
-    return retype_constraints(&r);
+    TRY(retype_constraints(&r));
+    d->rebinds = false;
+    return ST_OK;
 }
 
 STATUS ddl_set_expression(Ddl *d, Oid table, Str column, AstNode *expr)

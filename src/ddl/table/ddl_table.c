@@ -646,7 +646,11 @@ static Status create(Ddl *d, const AstCreateStmt *q, const AstCreateForeignTable
 
 STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
 {
-    return create(d, q, NULL);
+    /* A child without elements of its own has only copies of its parents' expressions. */
+    d->rebinds = q->inherits.count > 0 && q->elements.count == 0 && q->partition_spec == NULL;
+    const Status st = create(d, q, NULL);
+    d->rebinds = false;
+    return st;
 }
 
 STATUS ddl_create_foreign_table(Ddl *d, const AstCreateForeignTableStmt *q)

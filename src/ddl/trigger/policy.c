@@ -225,7 +225,40 @@ static Status other_roles(Ddl *d, const HeapValue *row, Oid role, Oid **out_othe
     return ST_OK;
 }
 
-/* The row is read again under the table's lock. */
+/* The role's labelled code would escape a policy that does not pass to its heir, so that is an error. */
+static Status tell_policy_stays(Ddl *d, const HeapValue *row, const char *table, Oid role, Oid heir)
+{
+    const Str name = cat_get_str(&row[pg_policy_polname]);
+    CatObject named;
+    if (heir != 0) {
+        return must_own(d, row);
+    }
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &named));
+    session_notice(d->s, "WARNING", ST_PRIVILEGE_NOT_REVOKED, NULL,
+                   "role \"%s\" could not be removed from policy \"%.*s\" for table \"%s\"", named.name, (int)name.len,
+                   name.p, table);
+    return ST_OK;
+}
+
+/* Reads the policy. out_row->values is NULL if it is gone, or if the current role does not own its table. */
+static Status find_own_policy(Ddl *d, Oid policy, Oid role, Oid heir, CatRow *out_row)
+{
+    const CatRelation *rel = NULL;
+    bool owns = false;
+    TRY(object_row(d, &POLICY_CLASS, policy, out_row));
+    if (out_row->values == NULL) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, cat_get_oid(&out_row->values[pg_policy_polrelid]), &rel));
+    TRY(ddl_owns(d, rel->oid, rel->owner, &owns));
+    if (!owns) {
+        TRY(tell_policy_stays(d, out_row->values, rel->name, role, heir));
+        *out_row = (CatRow){0};
+    }
+    return ST_OK;
+}
+
+/* Only an owner may make the table's users wait for its lock. The row and the owner are read again under that lock. */
 Status policy_forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
 {
     CatSet set = {.column = pg_policy_polroles};
@@ -233,8 +266,12 @@ Status policy_forget_role(Ddl *d, Oid policy, Oid role, Oid heir)
     uint32_t n = 0;
     bool named = false;
     CatRow row;
+    TRY(find_own_policy(d, policy, role, heir, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
     TRY(lock(d, policy, LOCK_ACCESS_EXCLUSIVE));
-    TRY(object_row(d, &POLICY_CLASS, policy, &row));
+    TRY(find_own_policy(d, policy, role, heir, &row));
     TRY(row.values != NULL ? other_roles(d, row.values, role, &others, &n, &named) : ST_OK);
     if (named && heir != 0) {
         others[n++] = heir;

@@ -48,7 +48,7 @@ static Status keep(Ddl *d, Oid type, const CatRelation **out_row)
 }
 
 /* Arrays have the rights of their elements. */
-static Status may_use(Ddl *d, Oid type)
+STATUS ddl_may_use_type(Ddl *d, Oid type)
 {
     CatObject o;
     TRY(catalog_object(d->cx, d->v, CAT_TYPE, type, &o));
@@ -59,7 +59,7 @@ STATUS ddl_keep_type(Ddl *d, Oid type)
 {
     const CatRelation *row;
     TRY(keep(d, type, &row));
-    TRY(may_use(d, type));
+    TRY(ddl_may_use_type(d, type));
     if (type < OID_FIRST_NORMAL && type_needs_catalog(type)) {
         return ddl_unsupported(d, -1, "a column of a system relation's row type");
     }
@@ -72,6 +72,9 @@ STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type)
 {
     const CatRelation *row;
     TRY(keep(d, type, &row));
+    if (!d->rebinds) {
+        TRY(ddl_may_use_type(d, type));
+    }
     return catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_TYPE, type, 0}, 'n');
 }
 

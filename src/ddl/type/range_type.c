@@ -219,6 +219,7 @@ Status ddl_create_range(Ddl *d, const AstCreateRangeStmt *q)
     TRY(ddl_type_schema(d, &q->name, &range.schema));
     TRY(sort_attributes(d, &q->params, given));
     TRY(read_subtype(d, given[SUBTYPE], &range));
+    TRY(ddl_may_use_type(d, range.subtype));
     TRY(read_order(d, given[SUBTYPE_OPCLASS], given[COLLATION], &range));
     TRY(given[CANONICAL] != NULL ? ddl_unsupported(d, -1, "a canonical function of a range type") : ST_OK);
     TRY(given[SUBTYPE_DIFF] != NULL ? read_difference(d, given[SUBTYPE_DIFF], &range) : ST_OK);
