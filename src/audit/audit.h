@@ -21,6 +21,9 @@ typedef struct AuditOptions {
     Log *log;
     bool background;     /* a thread calls audit_upkeep */
     uint64_t file_bytes; /* a file of this size is followed by a new one; 0 = the default */
+    /* Returns the time before which records are really that old, whatever the clock has done. NULL trusts the clock. */
+    int64_t (*cutoff_us)(void *arg, int64_t age_us);
+    void *arg;
 } AuditOptions;
 
 /* Creates the writer without touching a file. The log is opened, and repaired after a crash, when it is first used. */

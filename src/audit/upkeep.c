@@ -93,7 +93,8 @@ static Status prune_files(AuditLog *log, int64_t cutoff_us, Arena *arena, Error 
 
 static void prune(AuditLog *log, int64_t retention_us)
 {
-    const int64_t cutoff_us = os_wall_us() - retention_us;
+    const AuditOptions *o = &log->options;
+    const int64_t cutoff_us = o->cutoff_us != NULL ? o->cutoff_us(o->arg, retention_us) : os_wall_us() - retention_us;
     if (retention_us == 0 || log->oldest_us >= cutoff_us) {
         return;
     }

@@ -6,18 +6,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "backup/packed/packed.h"
 #include "base/try.h"
-#include "os/file_id.h"
 #include "os/thread.h"
 #include "s3/location.h"
+#include "storage/archive/directory_place.h"
 #include "storage/archive/side_file.h"
 
 typedef struct Owner {
     uint64_t id;    /* random; it stays when the folder is moved */
     uint64_t token; /* 0 until the first renewal */
-    OsFileId directory;
-    uint64_t path_hash;
+    DirectoryPlace place;
 } Owner;
 STATIC_ASSERT(sizeof(Owner) == 40, "on-disk format");
 
@@ -69,13 +67,6 @@ static Status save(Ctx *cx, ClaimFile file, const void *content, size_t bytes)
     return side_file_write(cx, file.folder, file.name, (Str){.p = content, .len = bytes});
 }
 
-/* A rename changes the path, and a reboot can change the device. A snapshot beside its original differs in both. */
-static bool is_same_directory(const Owner *a, const Owner *b)
-{
-    return a->directory.inode == b->directory.inode &&
-           (a->directory.device == b->directory.device || a->path_hash == b->path_hash);
-}
-
 static Status refuse(Ctx *cx, const Claim *claim)
 {
     const ClaimFile file = owner_file(claim);
@@ -95,15 +86,14 @@ static Status identify(Ctx *cx, const Claim *claim, Owner *out_self)
     bool exists = false;
     TRY(load(cx, owner_file(claim), &owner, sizeof owner, &exists));
     *out_self = owner;
-    out_self->path_hash = backup_hash(str_from(vfs_root(claim->data)));
-    TRY(os_file_id(vfs_root(claim->data), cx->err, &out_self->directory));
+    TRY(directory_place(claim->data, cx->err, &out_self->place));
     if (!exists) {
         os_random_bytes(&out_self->id, sizeof out_self->id);
         return save(cx, owner_file(claim), out_self, sizeof *out_self);
     }
     TRY(load(cx, tokens_file(claim, &owner), &tokens, sizeof tokens, &exists));
     const bool knows_token = owner.token == tokens.previous || owner.token == tokens.next;
-    return knows_token && is_same_directory(&owner, out_self) ? ST_OK : refuse(cx, claim);
+    return knows_token && directory_place_is_same(&owner.place, &out_self->place) ? ST_OK : refuse(cx, claim);
 }
 
 Status claim_check(Ctx *cx, const Claim *claim)

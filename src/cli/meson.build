@@ -114,6 +114,7 @@ cli_sources = files(
   'restore/restore.c',
   'restore/table.c',
   'restore/texts.c',
+  'restore/timeline.c',
   'restore/xid_search.c',
   'run.c',
   'run_as.c',

@@ -6,6 +6,8 @@
  */
 #include "base/minmax.h"
 #include "feed/feed_int.h"
+#include "storage/archive/clock_log.h"
+#include "storage/archive/text.h"
 #include "storage/pool/damage.h"
 #include "txn/distributed.h"
 
@@ -202,6 +204,42 @@ Status feed_snapshot_position(Ctx *cx, Feed *f, CatView *v, Lsn *out_position)
     return ST_OK;
 }
 
+static Status refuse_moment(Ctx *cx)
+{
+    const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "that moment cannot be found, because the times of commits were ahead of the clock");
+    err_hint(cx->err, "The server's clock has been set back. Set as_of to a WAL position.");
+    return st;
+}
+
+/* The order of a period's commits in time is unknown, and so is how soon they have followed the commit before them. */
+static Status check_period(Ctx *cx, Feed *f, CatView *v, const DoubtfulPeriod *period, Lsn position)
+{
+    Lsn before = LSN_NONE, last = LSN_NONE;
+    bool is_kept = false, is_last_kept = false;
+    TRY(commits_at(cx, f, v, ts_of_time(period->from_us - TS_EPOCH_US), &before, &is_kept));
+    TRY(commits_at(cx, f, v, ts_of_time(period->until_us - TS_EPOCH_US), &last, &is_last_kept));
+    if (!is_last_kept || (is_kept && (lsn_lt(position, before) || before.v == last.v))) {
+        return ST_OK;
+    }
+    const Status st = refuse_moment(cx);
+    err_detail(cx->err, "The commits with such times lie between the positions %s and %s.", position_text(before).text,
+               position_text(last).text);
+    return st;
+}
+
+static Status check_periods(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn position)
+{
+    DoubtfulPeriods periods = clock_log_periods(feed_store(f));
+    if (periods.is_open) {
+        periods.v[periods.n - 1].until_us = INT64_MAX;
+    }
+    for (const DoubtfulPeriod *p = periods.v; p < periods.v + periods.n; p++) {
+        TRY(time_us < p->until_us - TS_EPOCH_US ? check_period(cx, f, v, p, position) : ST_OK);
+    }
+    return ST_OK;
+}
+
 /* The times of commits never fall. If the next one is ahead of the clock, it may have happened before `time_us`. */
 Status feed_position_at(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn *out_position)
 {
@@ -212,12 +250,10 @@ Status feed_position_at(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn *out_
     if (!known) {
         return err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "the changes since that time are no longer kept");
     }
+    TRY(check_periods(cx, f, v, time_us, position));
     TRY(commits_at(cx, f, v, ts_of_time(os_wall_us() - TS_EPOCH_US + CLOCK_SKEW_US), &present, &known));
     if (lsn_le(present, position) && lsn_lt(position, last)) {
-        const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                                  "that moment cannot be found, because the times of commits are ahead of the clock");
-        err_hint(cx->err, "The server's clock has been set back. Set as_of to a WAL position.");
-        return st;
+        return refuse_moment(cx);
     }
     *out_position = position;
     return ST_OK;

@@ -3,6 +3,7 @@
  * engine that uses the event store, and in a follower. No writer and no reader ever waits for it.
  */
 #include "feed/feed_int.h"
+#include "txn/clock_watch.h"
 
 enum { ROUND_US = 500 * 1000, HOUSEKEEPING_ROUNDS = 10, ROUND_ARENA_BYTES = 16 * 1024 };
 
@@ -13,6 +14,7 @@ static Status round_locked(Ctx *cx, Feed *f, bool housekeeping, bool *out_more)
         return feed_catch_up(cx, f);
     }
     const uint64_t message_bytes = atomic_load(&f->ended_message_bytes);
+    txn_watch_clock(cx, f->txns);
     TRY(commits_store(cx, f));
     TRY(consumers_save(cx, f, false));
     TRY(housekeeping ? consumers_tidy(cx, f) : ST_OK);

@@ -8,6 +8,7 @@
 #include "feed/retention.h"
 
 #include "catalog/other_database.h"
+#include "storage/archive/clock_log.h"
 
 enum { ROUND_WORK_US = 500 * 1000 };
 /* A history that fills the store is cut in every round. */
@@ -32,12 +33,11 @@ static bool is_victim(const Moving *m, const Holder *h)
 static Status move_windows(const Moving *m, CatView *v)
 {
     Round *r = m->round;
-    const int64_t now_us = os_wall_us() - TS_EPOCH_US;
     Lsn target = LSN_NONE;
     for (size_t i = 0; i < r->n_windows; i++) {
         Holder *w = &r->holders.v[i];
         if (i == 0 || w->window_us != w[-1].window_us) {
-            const Ts begin = ts_of_time(now_us - w->window_us);
+            const Ts begin = ts_of_time(clock_log_cutoff_us(feed_store(r->feed), w->window_us) - TS_EPOCH_US);
             bool known = false;
             TRY(commits_at_unless_damaged(r->cx, r->feed, v, begin, &target, &known));
             target = known ? lsn_min(target, r->stored) : LSN_NONE;

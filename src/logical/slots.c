@@ -133,8 +133,8 @@ static Status adopt(void *arg, FeedConsumer *consumer)
     const OutputPlugin *plugin =
         data.len > HISTORY_BYTES ? output_plugin_named((Str){data.p + HISTORY_BYTES, data.len - HISTORY_BYTES}) : NULL;
     /* The history that a repair begins has no parent. The repair has marked the slots as lost if it changed rows. */
-    if (plugin == NULL ||
-        (load_u64(data.p) != store_history(engine_store(e)).v && store_history_is_fork(engine_store(e)))) {
+    if (plugin == NULL || (!store_continues_history(engine_store(e), (HistoryId){load_u64(data.p)}) &&
+                           store_history_is_fork(engine_store(e)))) {
         log_line(e->log, LOG_WARNING, "replication slot \"%s\" is dropped: it belongs to another history", def->name);
         return feed_consumer_drop(o->cx, consumer);
     }

@@ -18,8 +18,9 @@
 #include "s3/location.h"
 #include "session/cluster/links.h"
 #include "session/engine/engine_int.h"
-#include "settings/compatibility.h"
 #include "storage/archive/archiver.h"
+#include "storage/archive/clock_log.h"
+#include "storage/archive/copies.h"
 
 #define SECOND_US INT64_C(1000000)
 enum {
@@ -39,6 +40,7 @@ enum {
 typedef struct Setup {
     GroupList further;
     uint64_t version, archive; /* hashes of the version file and of archive_directory */
+    HistoryId history;         /* a copy of the directory may begin one while it runs */
 } Setup;
 
 typedef struct Checking {
@@ -135,7 +137,7 @@ static void follow_places(Turn *t)
     const uint64_t places = backup_hash((Str){(const char *)hashes, sizeof hashes});
     if (places != s->status.places) {
         s->status.places = places;
-        s->series.n = 0;
+        s->status.n_stored = s->series.n = 0;
         forget_checks(s);
     }
 }
@@ -146,9 +148,6 @@ static void follow_places(Turn *t)
 static bool may_be_mounted(const Turn *t)
 {
     const Str directory = setting(t, SETTING_backup_directory).s;
-    if (!level_number_has_behavior(setting(t, SETTING_compatibility_level).i, BEHAVIOR_required_mounts)) {
-        return false;
-    }
     return directory.len > 0 && !s3_is_address(directory) && (directory.p[0] == '/' || t->engine->replica == NULL);
 }
 
@@ -183,7 +182,8 @@ static Status note_series(Turn *t)
 
 static Status open_folder(Turn *t)
 {
-    const bool was_used = may_be_mounted(t) && t->scheduler->status.used_directory == directory_hash(t);
+    const ScheduleStatus *status = &t->scheduler->status; /* Release 0.6 may have counted backups without the hash. */
+    const bool was_used = may_be_mounted(t) && (status->used_directory == directory_hash(t) || status->n_stored > 0);
     const Status st = t->folder == NULL ? open_setting(t, SETTING_backup_directory, !was_used, &t->folder) : ST_OK;
     if (st == ST_FILE_NOT_FOUND && was_used) {
         return series_refuse_absent(&t->cx, setting(t, SETTING_backup_directory).s);
@@ -234,7 +234,7 @@ static int64_t next_after(const Turn *t, int64_t time_us)
 static Status read_setup(Turn *t)
 {
     const Str archive = setting(t, SETTING_archive_directory).s;
-    t->setup = (Setup){.archive = archive.len > 0 ? backup_hash(archive) : 0};
+    t->setup = (Setup){.archive = archive.len > 0 ? backup_hash(archive) : 0, .history = t->history};
     TRY(restore_further_members(&t->cx, t->engine, &t->setup.further));
     return series_hash_version(&t->cx, t->engine->vfs, &t->setup.version);
 }
@@ -246,14 +246,15 @@ static bool is_covered(const Setup *now, const Setup *then)
             return false;
         }
     }
-    return now->version == then->version && (now->archive == 0 || now->archive == then->archive);
+    return now->version == then->version && now->history.v == then->history.v &&
+           (now->archive == 0 || now->archive == then->archive);
 }
 
 /* A backup does not say which archive its server had. */
 static Status read_covered(Turn *t, const SeriesEntry *last, Setup *out_setup)
 {
     GroupNumbers groups = {.budget = t->cx.budget};
-    Setup found = {.archive = t->setup.archive};
+    Setup found = {.archive = t->setup.archive, .history = t->history};
     Vfs *files = NULL;
     TRY(series_open_files(&t->cx, t->folder, last, &files));
     Status st = backup_list_groups(&t->cx, files, &groups);
@@ -356,7 +357,7 @@ static Status claim_folder(Turn *t, Vfs *folder, const char *subject, bool renew
 {
     const Claim claim = {t->engine->vfs, folder, t->history, subject};
     if (folder == NULL || t->engine->replica != NULL) {
-        return ST_OK;
+        return copy_check_node(&t->cx, engine_store(t->engine));
     }
     if (renews) {
         TRY(claim_renew(&t->cx, &claim));
@@ -375,7 +376,7 @@ static Status claim_archive(Turn *t)
 static int64_t retained_since_us(const Turn *t)
 {
     const int64_t retention_s = setting(t, SETTING_backup_retention).i;
-    return retention_s > 0 ? os_wall_us() - retention_s * SECOND_US : 0;
+    return retention_s > 0 ? clock_log_cutoff_us(engine_store(t->engine), retention_s * SECOND_US) : 0;
 }
 
 static Status expire(Turn *t)

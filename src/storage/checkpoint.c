@@ -169,6 +169,9 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st == ST_OK && s->wal->entries != NULL) {
         st = archive_state_log(cx, s, NULL);
     }
+    if (st == ST_OK) {
+        st = clock_log_write(cx, s);
+    }
     if (st == ST_OK && s->registry.hooks.checkpoint != NULL) {
         st = s->registry.hooks.checkpoint(s->registry.hooks.arg, cx, begin, &needed);
     }

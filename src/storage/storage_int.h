@@ -29,6 +29,7 @@ enum {
     WAL_KEY = 7,       /* a new key of a cluster (seal/logged_keys.c) */
     WAL_ARCHIVED = 8,  /* how far a cluster's log is archived (archive/logged_state.c) */
     WAL_RELEASE = 9,   /* extents leave an object that stays (object/release.c) */
+    WAL_CLOCK = 10,    /* the faults of the wall clock (archive/clock_log.c) */
     WAL_STORAGE_LAST = 15,
 };
 enum {

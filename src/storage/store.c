@@ -145,10 +145,12 @@ static void register_own(Store *s)
                                         [WAL_PAGE_LOST] = "PAGE_LOST",
                                         [WAL_KEY] = "KEY",
                                         [WAL_ARCHIVED] = "ARCHIVED",
-                                        [WAL_RELEASE] = "RELEASE"};
+                                        [WAL_RELEASE] = "RELEASE",
+                                        [WAL_CLOCK] = "CLOCK"};
     r->replay[WAL_KEY] = encryption_replay_key;
     r->replay[WAL_ARCHIVED] = archive_state_replay;
-    r->replay_arg[WAL_KEY] = r->replay_arg[WAL_ARCHIVED] = s;
+    r->replay[WAL_CLOCK] = clock_log_replay;
+    r->replay_arg[WAL_KEY] = r->replay_arg[WAL_ARCHIVED] = r->replay_arg[WAL_CLOCK] = s;
     for (unsigned i = 1; i < ARRAY_LEN(names); i++) {
         r->type_name[i] = names[i];
         if (r->replay[i] == NULL) {

@@ -17,6 +17,7 @@ typedef enum StoreFeature {
     STORE_SHARED_VALUES, /* a row that moves keeps its long values */
     STORE_FREED_PAGES,   /* a table gives back pages that have no row */
     STORE_BACKUP_STATUS, /* a cluster logs its BackupStatus (archive/backup_status.h) */
+    STORE_CLOCK_RECORDS, /* the faults of the wall clock are logged (archive/clock_log.h) */
     STORE_FEATURE_COUNT
 } StoreFeature;
 

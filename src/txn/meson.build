@@ -1,6 +1,7 @@
 txn_sources = files(
   'carry.c',
   'chain.c',
+  'clock_watch.c',
   'commit_queue.c',
   'commit_record.c',
   'repair/damaged.c',

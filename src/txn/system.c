@@ -3,6 +3,8 @@
  */
 #include "base/try.h"
 #include "os/vmem.h"
+#include "storage/archive/clock_log.h"
+#include "txn/commit_record.h"
 #include "txn/freeze/freeze.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
@@ -155,6 +157,9 @@ Status txn_open_tuned(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreCo
     init_fields(ts, vfs, budget, log, config, hooks);
     Status st = open_parts(cx, ts, store, how->replay, how->create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
+    if (st == ST_OK) {
+        clock_log_seed(ts->store, commit_ts_time((Ts){atomic_load(&ts->published)}));
+    }
     if (st == ST_OK && how->tune != NULL) {
         how->tune(how->arg, ts);
     }

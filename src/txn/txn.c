@@ -7,6 +7,7 @@
  * T3  Once the commit record is reserved nothing fails.
  */
 #include "storage/pool/damage.h"
+#include "txn/clock_watch.h"
 #include "txn/next.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
@@ -570,6 +571,7 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
             return waited;
         }
     }
+    txn_watch_clock(cx, t->ts);
     mutex_lock(&t->undo_mutex);
     Status st = log_pending(cx, t, log_is_reserved(t));
     mutex_unlock(&t->undo_mutex);

@@ -205,6 +205,7 @@ TRIALS = {
         "CREATE VIEW {0}.replicas AS SELECT * FROM rustdb_replicas", "SELECT count(*) >= 3 FROM {0}.replicas",
         "SELECT health FROM rustdb_health", "42P01"),
     "BACKUP_STATUS": None,  # SQL does not show it
+    "CLOCK_RECORDS": None,  # likewise
     "VACANCIES": None,  # SQL does not show it. Each pass of the manager would read its table.
     "DUE_JOBS": Trial(
         "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('{0}', '1 seconds', 'SELECT 1')",

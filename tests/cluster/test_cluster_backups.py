@@ -5,13 +5,14 @@
 import os
 import pathlib
 import re
+import shutil
 import sys
 import tempfile
 import time
 
 import tap
 from cluster import Cluster, wait_until
-from restoring import RARELY, Archiving, listed
+from restoring import RARELY, Archiving, listed, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OPTIONS = "--set", "cluster_election_timeout=3s", "--set", "buffer_pool_size=32MB", "--set", "archive_timeout=1"
@@ -74,6 +75,57 @@ def metrics_outlast_failovers_and_a_missing_mount_stays_empty():
         assert metrics(second, "archive_lag_seconds")[0] < time.time() - failed_at
 
 
+def a_leader_without_the_archive_keeps_the_log():
+    def fails(node):
+        node.rows("INSERT INTO t VALUES (1); CHECKPOINT")
+        wait_until(lambda: metrics(node, "archive_failures_total") > [0], "the archiver's failure")
+
+    def lead_without_archive():
+        for node in c.nodes:
+            node.stop()
+        for node in c.nodes:
+            node.options = ("--cluster", node.address, *OPTIONS)
+            node.start()
+        fails(c.leader())
+
+    with Archiving(PROGRAM, "--set", "archive_directory=") as copy:
+        archive, backup = pathlib.Path(copy.folder, "archive"), pathlib.Path(copy.folder, "backup")
+        with Cluster(PROGRAM, *OPTIONS, "--set", f"archive_directory={archive}", size=1) as c:
+            leader = c.leader()
+            leader.rows("CREATE TABLE t (i int); SELECT pg_switch_wal()")
+            rustdb(PROGRAM, "backup", "--host", leader.host, "--port", leader.port, "-U", "postgres", "--to", backup)
+            lead_without_archive()
+            leader.rows(f"ALTER SYSTEM SET archive_directory = '{archive}'")
+            leader.rows("SELECT pg_reload_conf()")
+            leader.rows("SELECT pg_switch_wal()")
+            copy.restore(backup, "--archive", archive)
+            assert copy.start().value("SELECT count(*) FROM t") == "1"
+
+            leader.rows("ALTER SYSTEM RESET archive_directory")  # without a reload
+            lead_without_archive()
+            leader.rows("ALTER SYSTEM SET archive_directory = ''")
+            leader.rows("SELECT pg_reload_conf()")
+            wait_until(lambda: metrics(leader, "archive_failing") == [0], "the archive's end")
+
+
+def a_copy_of_a_node_leaves_archive_and_backups_alone():
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        places = f"archive_directory={folder}/wal", f"backup_directory={folder}/base", f"backup_schedule={RARELY}"
+        with Cluster(PROGRAM, *OPTIONS, *(word for place in places for word in ("--set", place)), size=1) as c:
+            node = c.leader()
+            wait_until(lambda: node.rows("SELECT FROM rustdb_backup_check WHERE state = 'ok'"), "the first backup")
+            node.stop()
+            files = set(pathlib.Path(folder).rglob("*"))
+            os.rename(node.data, f"{node.data}.original")
+            shutil.copytree(f"{node.data}.original", node.data)
+            node.start()
+            wait_until(lambda: metrics(c.leader(), *FAILING[:2]) == [1, 1], "the refusals")
+            assert set(pathlib.Path(folder).rglob("*")) == files and "archive.owner" in node.log()
+            pathlib.Path(node.data, "archive.owner").unlink()
+            node.rows("SELECT pg_reload_conf()")
+            wait_until(lambda: metrics(node, *FAILING[:2]) == [0, 0], "the end of the refusals")
+
+
 def a_single_server_knows_its_directory_from_the_mount_point():
     def turn():
         """Restarts the server, and returns whether the first turn of its scheduler has succeeded."""
@@ -82,7 +134,7 @@ def a_single_server_knows_its_directory_from_the_mount_point():
         wait_until(lambda: s.metric("rustdb_backup_next_timestamp_seconds"), "a turn")
         return not s.metric("rustdb_backup_schedule_failing")
 
-    with Archiving(PROGRAM).start() as s:
+    with Archiving(PROGRAM, "--set", "compatibility_level=0.5").start() as s:
         mount = pathlib.Path(s.folder, "mount")
         s.checked(backup_directory=mount, backup_schedule=RARELY)
         backups = listed(PROGRAM, mount)
@@ -97,5 +149,5 @@ def a_single_server_knows_its_directory_from_the_mount_point():
         assert len(listed(PROGRAM, mount)) == 1
 
 
-tap.run(metrics_outlast_failovers_and_a_missing_mount_stays_empty,
-        a_single_server_knows_its_directory_from_the_mount_point)
+tap.run(metrics_outlast_failovers_and_a_missing_mount_stays_empty, a_leader_without_the_archive_keeps_the_log,
+        a_copy_of_a_node_leaves_archive_and_backups_alone, a_single_server_knows_its_directory_from_the_mount_point)

@@ -4,10 +4,12 @@ import json
 import os
 import pathlib
 import re
+import struct
 import subprocess
 import time
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
+import tap
 import web
 from answers import wait_until
 from damage import Directory
@@ -117,6 +119,21 @@ def restored(program: str, backup: Any, *words: Any) -> Iterator[Archiving]:
         copy.restore(backup, *words)
         yield copy.start()
         copy.stop_and_check()
+
+
+def clock_of(s: Archiving) -> Callable[[float], None]:
+    """Returns a function that puts the server's clock so many days ahead. To be called before it starts."""
+    preload = pathlib.Path(s.program).resolve().parent / "tests/isolation/machine_faults.so"
+    if not preload.exists():
+        raise tap.Skip(f"{preload} is not built")
+    machine = pathlib.Path(s.folder, "machine")
+    machine.write_bytes(bytes(24))
+    s.environment = {"LD_PRELOAD": str(preload), "MACHINE_FAULTS": str(machine)}
+
+    def set_clock(days: float) -> None:
+        with machine.open("r+b") as file:
+            file.write(struct.pack("q", round(days * 86400)))
+    return set_clock
 
 
 def listed(program: str, series: Any) -> list[tuple[str, ...]]:

@@ -8,6 +8,7 @@ wire_scripts = [
   'test_incremental_backup',
   'test_backup_check',
   'test_buckets',
+  'test_timelines',
   'test_index_only',
   'test_restore_table',
   'test_bounds',
@@ -169,6 +170,10 @@ if not sanitized # their runtime must be the first library
   test('wire/test_disk', python, args: [files('test_disk.py'), rustdb_program, failing_disk], suite: 'wire', protocol: 'tap', timeout: 300)
   test('wire/test_failed_engine', python, args: [files('test_failed_engine.py'), rustdb_program, failing_disk, rustdb_shared],
     suite: 'wire', protocol: 'tap', timeout: 900)
+endif
+if not sanitized
+  test('wire/test_wrong_clock', python, args: [files('test_wrong_clock.py'), rustdb_program], depends: machine_faults,
+    suite: 'wire', protocol: 'tap', timeout: 600)
 endif
 test('wire/test_metrics_history', python, args: [files('test_metrics_history.py'), rustdb_program, sanitized ? [] : machine_faults],
   suite: 'wire', protocol: 'tap', timeout: 300)

@@ -137,7 +137,9 @@ def a_restored_server_has_a_history_of_its_own() -> None:
     assert re.search(f"history {history}\n  left history", rustdb(PROGRAM, "archive", "list", origin.archive))
     with restored("--history", history) as copy:
         assert copy.value(ROWS) == "0 1 10"
-    with restored("--to-lsn", positions[3]) as copy:
+    assert "several histories" in refusal("--to-lsn", positions[2])
+    own = re.findall("HISTORY: (.*)", (first / "backup_label").read_text())[0]
+    with restored("--history", own, "--to-lsn", positions[3]) as copy:
         assert copy.value(ROWS) == "0 1 2 3"
     assert "before the backup ends" in refusal("--history", history, backup=origin.backup("late"))
 
@@ -157,7 +159,7 @@ def pruning_keeps_what_a_backup_needs() -> None:
     assert not (origin.archive / files[3]).exists()
     with restored(backup=second) as copy:
         assert copy.value("select sum(i) from u") == "3"
-    assert "incomplete" in refusal()
+    assert "incomplete" in refusal("--history", re.findall("HISTORY: (.*)", (first / "backup_label").read_text())[0])
 
 
 def only_administrators_switch_and_only_superusers_choose_the_place() -> None:
@@ -210,19 +212,6 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
         assert s.stop() == 0
 
 
-def a_plain_copy_of_a_directory_does_not_write_into_the_archive() -> None:
-    with Archiving(PROGRAM).start_archiving() as s, Archiving(PROGRAM) as twin:
-        assert s.stop() == 0
-        shutil.copytree(s.data, twin.data)
-        s.start().run("create table t ()")
-        assert s.stop() == 0
-        before = {file: file.read_bytes() for file in s.archive.iterdir()}
-        twin.start().run("create table other ()")
-        wait_until(lambda: "another copy of this data directory" in twin.log())
-        assert twin.stop() == 0
-        assert {file: file.read_bytes() for file in s.archive.iterdir()} == before
-
-
 def the_manual_is_right() -> None:
     with Archiving(PROGRAM).start() as s:
         manual.run("ARCHIVE.md", s)
@@ -251,4 +240,4 @@ with Archiving(PROGRAM).start_archiving() as origin:
             a_restored_server_has_a_history_of_its_own, pruning_keeps_what_a_backup_needs,
             only_administrators_switch_and_only_superusers_choose_the_place,
             a_failing_command_holds_the_log_across_restarts,
-            a_plain_copy_of_a_directory_does_not_write_into_the_archive, the_manual_is_right)
+            the_manual_is_right)

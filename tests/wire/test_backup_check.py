@@ -5,9 +5,7 @@
 import datetime
 import os
 import pathlib
-import re
 import shutil
-import struct
 import sys
 import threading
 from unittest import mock
@@ -15,7 +13,7 @@ from unittest import mock
 import tap
 from answers import sqlstate, wait_until
 from damage import PAGE
-from restoring import RARELY, Archiving, inverted, listed, restored, rustdb
+from restoring import RARELY, Archiving, clock_of, inverted, listed, restored, rustdb
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -166,21 +164,6 @@ def secrets_are_sealed_and_come_back():
                 assert {name: copy.path(name).read_bytes() for name in secrets} == secrets
 
 
-def clock_of(s):
-    """Returns a function that puts the server's clock so many days ahead. To be called before it starts."""
-    preload = pathlib.Path(PROGRAM).resolve().parent / "tests/isolation/machine_faults.so"
-    if not preload.exists():
-        raise tap.Skip(f"{preload} is not built")
-    machine = pathlib.Path(s.folder, "machine")
-    machine.write_bytes(bytes(24))
-    s.environment = {"LD_PRELOAD": str(preload), "MACHINE_FAULTS": str(machine)}
-
-    def set_clock(days):
-        with machine.open("r+b") as file:
-            file.write(struct.pack("q", days * 86400))
-    return set_clock
-
-
 def a_wrong_clock_fails_a_restore_of_groups():
     """The wrong time has passed when the restore runs."""
     with Archiving(PROGRAM, "--set", "debug_groups=2", "--set", "archive_directory=archive") as s:
@@ -198,8 +181,9 @@ def a_wrong_clock_fails_a_restore_of_groups():
         archive = "--archive", s.path("archive"), "--quiet"
         assert "would be left out" in trial(s, ahead, *archive, status=1)
         trial(s, ahead)
-        end = re.search(r"left out, because the archive ends at (\S+ \S+)", trial(s, before, *archive, status=1))[1]
-        assert "if a clock was ahead" in trial(s, before, *archive, "--to-time", end)
+        for target in (), ("--to-time", s.value("select now() - interval '1 ms'")):
+            s.run("select pg_switch_wal()")
+            assert "ahead of the clock" in trial(s, before, *archive, *target, status=1)
 
 
 def an_archive_file_with_a_wrong_time_proves_nothing():

@@ -78,6 +78,12 @@ def a_cold_base_makes_the_next_backup_full():
 
 
 def the_archive_begins_again_when_it_is_gone():
+    def confirm(bucket):
+        wait_until(lambda: s.run("select pg_switch_wal()") and s.metric("rustdb_archive_failing") == 1)
+        assert not bucket.keys("^archive.*(wal|history)$")
+        bucket.objects["archive/.rustdb-archive"] = b""
+        s.flush()
+
     service = Service().use()
     with Archiving(PROGRAM).start() as s:
         s.encrypt()
@@ -89,10 +95,12 @@ def the_archive_begins_again_when_it_is_gone():
         s.run("create table lost ()")
         s.flush()
         service.objects = {key: service.objects[key] for key in service.keys("^backups")}
-        s.flush()
+        confirm(service)
         start = s.await_check(f"restorable_from > '{start}'")["restorable_from"]
         restores_the_present(s)
-        s.configure(s3_endpoint=Service().use().endpoint)
+        other = Service().use()
+        s.configure(s3_endpoint=other.endpoint)
+        confirm(other)
         s.await_check(f"restorable_from > '{start}' and state = 'ok'")
         restores_the_present(s)
 

@@ -189,6 +189,9 @@ def a_copy_leaves_the_backups_and_log_of_its_original_alone():
         assert s.stop() == 0 and turn(s, backup_directory=series)
         backups = listed(PROGRAM, series)
         shutil.copytree(s.data, copy.data)
+        for name in "archive.owner", "archive.state":  # so the copy does not notice that it is one
+            copy.path(name).unlink()
+        assert turn(s)  # which archives more WAL
         time.sleep(1)  # a backup is due
         assert not turn(copy, backup_schedule="1 second", backup_retention="1s", backup_full_interval=0)
         assert "its own backup_directory" in copy.log() and listed(PROGRAM, series) == backups

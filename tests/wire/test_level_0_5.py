@@ -6,14 +6,12 @@ The cases pass with release 0.5 itself, which shows that they expect what it did
 """
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
 
 import tap
 from answers import expect, fails, one, rows, wait_until
-from restoring import RARELY, listed
 from server import Server
 from shards import Shards
 
@@ -100,23 +98,6 @@ def postgresqls_log_settings_have_no_effect():
     assert not os.path.exists(f"{SERVER.data}/log")
 
 
-def a_removed_backup_directory_is_created_again():
-    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as parent:
-        folder, c = pathlib.Path(parent, "backups"), SERVER.connect()
-        c.query(f"alter system set backup_directory = '{folder}'")
-        c.query(f"alter system set backup_schedule = '{RARELY}'")
-        c.query("select pg_reload_conf()")
-        wait_until(lambda: rows(c, "select from rustdb_backup_check where state = 'ok'"), "the first backup")
-        assert ".rustdb-backups" not in os.listdir(folder)
-        shutil.rmtree(folder)
-        c.query("select pg_reload_conf()")
-        wait_until(lambda: len(rows(c, "select from rustdb_backups")) > 1, "another backup")
-        expect(c, "select error from rustdb_backups where error is not null")
-        wait_until(lambda: folder.exists() and listed(PROGRAM, folder), "its folder")
-        c.query("alter system reset all")
-        c.query("select pg_reload_conf()")
-
-
 def files_keep_the_names_of_newer_extensions():
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
         for name, text in FILES.items():
@@ -139,5 +120,5 @@ with Server(PROGRAM, *LEVEL, "--set", "log_line_prefix=the prefix", "--set", "lo
     tap.run(analyze_runs_no_function_of_an_index, explain_takes_a_parameter_without_a_value,
             pgoutput_sends_users_types_as_text, a_function_may_have_a_name_that_pg_stat_statements_has_gained,
             an_ended_session_is_no_fatal_line_of_the_log, the_shell_shows_the_statement_that_fails_in_a_routine,
-            postgresqls_log_settings_have_no_effect, a_removed_backup_directory_is_created_again,
+            postgresqls_log_settings_have_no_effect,
             files_keep_the_names_of_newer_extensions)

@@ -7,12 +7,12 @@
 
 #include "base/try.h"
 #include "s3/location.h"
+#include "storage/archive/upkeep.h"
 
 static bool can_reach(const SeriesEntry *entry, const Restore *r, int64_t exact_us)
 {
     const BackupLabel *label = &entry->info.label;
     return entry->state == SERIES_COMPLETE && (exact_us == 0 || label->stop_us == exact_us) &&
-           (r->history.v == 0 || r->history.v == label->history.v) &&
            (r->target != RESTORE_TO_TIME || label->stop_us <= r->time_us) &&
            (r->target != RESTORE_TO_LSN || lsn_le(label->stop, r->lsn));
 }
@@ -30,6 +30,27 @@ static Status refuse_guess(Ctx *cx, const Vfs *folder, const BackupLabel *a, con
     return st;
 }
 
+/* Whichever is of more use for the target. `chosen` may be NULL. */
+static const SeriesEntry *better(const SeriesEntry *chosen, const SeriesEntry *other, const Restore *r)
+{
+    return chosen == NULL || (series_order(other, chosen) < 0) == (r->target == RESTORE_BEFORE_XID) ? other : chosen;
+}
+
+/* For a history that has no backup of its own. */
+static Status choose_in_ancestors(Ctx *cx, const Series *series, const Restore *r, int64_t exact_us,
+                                  const SeriesEntry **io_chosen)
+{
+    HistoryPath path = {.budget = cx->budget};
+    const Status st = archive_read_path(cx, r->archive, r->history, &path);
+    for (const SeriesEntry *e = series->v; e < series->v + series->n; e++) {
+        if (can_reach(e, r, exact_us) && history_path_has(&path, e->info.label.history, e->info.label.stop)) {
+            *io_chosen = better(*io_chosen, e, r);
+        }
+    }
+    VEC_DONE(&path);
+    return st;
+}
+
 static Status choose(Ctx *cx, Vfs *folder, const Series *series, const Restore *r, int64_t exact_us, Vfs **out_files)
 {
     const SeriesEntry *chosen = NULL;
@@ -38,14 +59,15 @@ static Status choose(Ctx *cx, Vfs *folder, const Series *series, const Restore *
             (void)fprintf(stderr, "Backup \"%s\" %s, and is left out.\n", e->name,
                           e->state == SERIES_COLD ? "is in cold storage" : "cannot be read");
         }
-        if (!can_reach(e, r, exact_us)) {
+        if (!can_reach(e, r, exact_us) || (r->history.v != 0 && r->history.v != e->info.label.history.v)) {
             continue;
         }
         if (chosen != NULL && chosen->info.label.history.v != e->info.label.history.v) {
             return refuse_guess(cx, folder, &chosen->info.label, &e->info.label);
         }
-        chosen = chosen == NULL || (series_order(e, chosen) < 0) == (r->target == RESTORE_BEFORE_XID) ? e : chosen;
+        chosen = better(chosen, e, r);
     }
+    TRY(chosen == NULL && r->history.v != 0 ? choose_in_ancestors(cx, series, r, exact_us, &chosen) : ST_OK);
     if (chosen != NULL) {
         return series_open_files(cx, folder, chosen, out_files);
     }

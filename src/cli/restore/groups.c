@@ -106,7 +106,8 @@ Status restore_choose_moment(Ctx *cx, Vfs *backup, const BackupLabel *home, cons
         return refuse_option(cx, "--to-lsn", "Use --to-time or --before-xid.");
     }
     if (io_restore->history.v != 0 && io_restore->history.v != home->history.v) {
-        return refuse_option(cx, "--history", "Restore a backup that was taken in that history.");
+        return refuse_option(cx, "following another history",
+                             "Restore a backup that was taken in that history, or give the backup's own as --history.");
     }
     return io_restore->archive != NULL && io_restore->target == RESTORE_TO_END
                ? choose_end(cx, backup, home, further, io_restore)

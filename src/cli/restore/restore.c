@@ -15,6 +15,7 @@
 #include "cli/restore/one_group.h"
 #include "cli/restore/recovery.h"
 #include "cli/restore/table.h"
+#include "cli/restore/timeline.h"
 #include "cli/restore/xid_search.h"
 #include "os/signal.h"
 #include "os/tree.h"
@@ -50,7 +51,7 @@ static const Option options[] = {
      &to_time, NULL, false},
     {"to-lsn", 0, "L", "restores the log up to this position, such as 1/4A0", &to_lsn, NULL, false},
     {"before-xid", 0, "X", "restores the commits before that of this transaction", &before_xid, NULL, false},
-    {"history", 0, "ID", "follows this history instead of the backup's own", &history, NULL, false},
+    {"history", 0, "ID", "follows this history, if the archive has several", &history, NULL, false},
     {"group", 0, "ID", "restores only this group of a cluster; begin with 1", &group, NULL, false},
     {"moment", 0, "M", "for a further group: what the restore of group 1 has printed", &moment, NULL, false},
     {"key-file", 0, "FILE", "master keys, if the backup or the archive is encrypted", &key_file, NULL, false},
@@ -197,10 +198,32 @@ static void show_progress(void *arg, uint64_t done_bytes, uint64_t total_bytes)
     progress_show(arg, done_bytes, total_bytes);
 }
 
+/* In a series, a later history may need another backup than the one that was opened first. */
+static Status follow_history(Ctx *cx, Job *job)
+{
+    char id[HISTORY_TEXT_BYTES];
+    HistoryId chosen = {0};
+    if (job->restore.archive == NULL || history != NULL || moment != NULL) {
+        return ST_OK;
+    }
+    TRY(backup_label_read(cx, job->backup, &job->label));
+    TRY(restore_choose_history(cx, &job->restore, &job->label, &chosen));
+    if (chosen.v == job->label.history.v) {
+        return ST_OK;
+    }
+    history_id_text(chosen, id);
+    (void)fprintf(stderr, "Following history %s, which began after the backup.\n", id);
+    job->restore.history = chosen;
+    vfs_free(job->backup);
+    job->backup = NULL;
+    return restore_open_backup(cx, backup_path, &job->restore, 0, &job->backup);
+}
+
 /* The contents are compared while they are copied, so that a bucket is read once. */
 static Status open_backup(Ctx *cx, Job *job)
 {
     TRY(restore_open_backup(cx, backup_path, &job->restore, job->moment.backup_us, &job->backup));
+    TRY(follow_history(cx, job));
     TRY(backup_verify_names(cx, job->backup, &job->manifest));
     if (quiet == NULL) {
         (void)fprintf(stderr, "Restoring from \"%s\".\n", vfs_root(job->backup));
@@ -383,8 +406,8 @@ static Status run(Ctx *cx, Job *job)
     if (check != NULL || before_xid != NULL) {
         key_file = key_file_rereadable(key_file);
     }
-    TRY(open_backup(cx, job));
     TRY(archive_path != NULL ? location_open(cx, NULL, archive_path, false, &job->restore.archive) : ST_OK);
+    TRY(open_backup(cx, job));
     TRY(find_groups(cx, job));
     TRY(destination_open(cx, data, &job->destination));
     TRY(search_xid(cx, job));

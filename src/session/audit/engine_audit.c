@@ -5,6 +5,7 @@
 
 #include "audit/audit.h"
 #include "session/core.h"
+#include "storage/archive/clock_log.h"
 
 /* ---- settings ---- */
 
@@ -29,9 +30,20 @@ static Status configure(Engine *e, Error *err)
     return audit_log_start(e->audit, retention_us, err);
 }
 
+/* AuditOptions.cutoff_us */
+static int64_t cutoff_us(void *store, int64_t age_us)
+{
+    return clock_log_cutoff_us(store, age_us);
+}
+
 Status engine_audit_open(Engine *e, Error *err)
 {
-    const AuditOptions options = {.vfs = e->vfs, .budget = &e->budget, .log = e->log, .background = e->has_threads};
+    const AuditOptions options = {.vfs = e->vfs,
+                                  .budget = &e->budget,
+                                  .log = e->log,
+                                  .background = e->has_threads,
+                                  .cutoff_us = cutoff_us,
+                                  .arg = engine_store(e)};
     if (!e->serves) { /* for SHOW; a value from a file or an option stays */
         TRY(server_setting_set(e->settings, STR_LIT("audit"), STR_LIT(""), SETTING_FROM_DEFAULT, err));
     }

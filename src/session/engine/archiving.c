@@ -17,8 +17,10 @@
 #include "storage/archive/archiver.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/backup_status.h"
+#include "storage/archive/copies.h"
 #include "storage/archive/hold.h"
 #include "storage/archive/restore.h"
+#include "txn/clock_watch.h"
 
 /*
  * Fails with 0A000 if the directory has recovery.signal, PostgreSQL's request for recovery to a target. PostgreSQL's
@@ -118,6 +120,12 @@ static Str name_archive(const Engine *e, Str named, StrBuf *out)
     return node;
 }
 
+/* ArchiverConfig.watch_clock */
+static void watch_clock(void *txns, Ctx *cx)
+{
+    txn_watch_clock(cx, txns);
+}
+
 /* Creates the archiver from the current settings, or passes them to the existing one. */
 static Status configure(Ctx *cx, Engine *e)
 {
@@ -130,11 +138,15 @@ static Status configure(Ctx *cx, Engine *e)
     s3.directory = name_archive(e, named, &directory);
     strbuf_append(&command, line.p, s3_is_address(named) ? 0 : line.len);
     const bool is_further = e->links != NULL && e->links->here != GROUP_HOME;
+    const bool is_in_file = server_setting_source(e->settings, SETTING_archive_directory) == SETTING_FROM_FILE;
     const ArchiverConfig config = {.directory = directory.p,
                                    .command = command.p,
                                    .s3 = s3,
                                    .timeout_us = engine_setting(e, "archive_timeout"),
                                    .may_give_up = e->serves,
+                                   .is_turned_off = named.len == 0 && is_in_file,
+                                   .watch_clock = watch_clock,
+                                   .arg = e->txns,
                                    .is_folder = is_further};
     const Status st = directory.failed || command.failed ? ctx_nomem(cx, named.len + line.len)
                       : e->archiver == NULL              ? archiver_new(cx, engine_store(e), &config, &e->archiver)
@@ -153,6 +165,17 @@ static void limit_holds(Engine *e)
     wal_holds_set_limit(engine_store(e), megabytes < 0 ? UINT64_MAX : (uint64_t)megabytes << 20);
 }
 
+/* A copy of the cluster may elect a node that has never led. Its archiver and its scheduler then report the error. */
+void archiving_check_node(Ctx *cx, Engine *e)
+{
+    const bool writes_outside = server_setting(e->settings, SETTING_archive_directory).s.len > 0 ||
+                                server_setting(e->settings, SETTING_backup_schedule).s.len > 0;
+    if (writes_outside && e->serves && copy_check_node(cx, engine_store(e)) != ST_OK) {
+        log_error(e->log, LOG_WARNING, cx->err, "checking whether this node may archive and take backups");
+        err_clear(cx->err);
+    }
+}
+
 Status archiving_start(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     limit_holds(e);
@@ -167,6 +190,7 @@ void archiving_reload(Engine *e)
     err_clear(&err);
     ctx_init(&cx, &err, &e->budget, NULL);
     limit_holds(e);
+    archiving_check_node(&cx, e);
     if (e->archiver != NULL && configure(&cx, e) != ST_OK) {
         log_error(e->log, LOG_ERROR, &err, "applying the settings of the archive");
     }

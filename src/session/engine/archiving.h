@@ -28,4 +28,7 @@ void archiving_stop(Engine *e, bool is_clean_stop);
 /* Appends the archiver's Prometheus metrics: files, failures, lag and pending bytes. */
 void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
+/* Records the directory of a cluster's node that archives or has a schedule, or warns if it is a copy. */
+void archiving_check_node(Ctx *cx, Engine *e);
+
 #endif

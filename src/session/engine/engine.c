@@ -648,6 +648,7 @@ static Status open_data(Ctx *cx, Engine *e, const EngineOptions *o, bool is_comp
 static Status start_services(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     const bool follows = engine_follows(e);
+    archiving_check_node(cx, e);
     TRY(follows ? ST_OK : archiving_start(cx, e, o));
     TRY(engine_audit_open(e, cx->err));
     engine_encryption_start(e);

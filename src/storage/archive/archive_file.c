@@ -29,6 +29,8 @@ ArchiveName archive_name(const ArchiveEntry *e)
                        last);
     } else if (e->kind == ARCHIVE_KEYRING) {
         (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx.keyring", history, last);
+    } else if (e->kind == ARCHIVE_CLOCK) {
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx-%016llx.clock", history, offset, last);
     } else {
         (void)snprintf(name.text, sizeof name.text, "%016llx.history", history);
     }
@@ -46,9 +48,10 @@ bool archive_name_parse(const char *name, ArchiveEntry *out_entry)
         }
         at += len;
     }
-    for (ArchiveKind kind = ARCHIVE_LOG; kind <= ARCHIVE_KEYRING; kind++) {
-        const ArchiveEntry entry = kind == ARCHIVE_KEYRING
-                                       ? (ArchiveEntry){kind, {numbers[0]}, {0}, numbers[1]}
+    for (ArchiveKind kind = ARCHIVE_LOG; kind <= ARCHIVE_CLOCK; kind++) {
+        const ArchiveEntry entry = kind == ARCHIVE_KEYRING ? (ArchiveEntry){kind, {numbers[0]}, {0}, numbers[1]}
+                                   : kind == ARCHIVE_CLOCK
+                                       ? (ArchiveEntry){kind, {numbers[0]}, {0, numbers[1]}, numbers[2]}
                                        : (ArchiveEntry){kind, {numbers[0]}, {numbers[1], numbers[2]}, numbers[3]};
         if (entry.history.v != 0 && strcmp(archive_name(&entry).text, name) == 0) {
             *out_entry = entry;

@@ -5,6 +5,7 @@
  *     HISTORY-SEGMENT-OFFSET-TIME.complete  empty: up to that time the log had nothing beyond that place
  *     HISTORY.history                       its lineage
  *     HISTORY-GENERATION.keyring            the keyring of its server; the newest has all keys
+ *     HISTORY-FROM-UNTIL.clock              empty: a doubtful period (clock_log.h)
  *
  * Numbers are hexadecimal. Files are named by places and not by LSNs, since a crash lets the log go back to an LSN.
  *
@@ -18,7 +19,7 @@
 #include "storage/archive/history.h"
 #include "storage/archive/side_file.h"
 
-typedef enum ArchiveKind { ARCHIVE_LOG, ARCHIVE_MARK, ARCHIVE_LINEAGE, ARCHIVE_KEYRING } ArchiveKind;
+typedef enum ArchiveKind { ARCHIVE_LOG, ARCHIVE_MARK, ARCHIVE_LINEAGE, ARCHIVE_KEYRING, ARCHIVE_CLOCK } ArchiveKind;
 
 #define STREAM_SEGMENT UINT64_C(0xffffffff)
 /* Returns the place that stands for an LSN in the name of a stream file. */
@@ -33,7 +34,7 @@ static inline bool place_is_stream(WalPlace place)
     return place.segment == STREAM_SEGMENT;
 }
 
-/* The parts of the name of an archive file. */
+/* The parts of the name of an archive file. ARCHIVE_CLOCK has its period in `place.offset` and `last`. */
 typedef struct ArchiveEntry {
     ArchiveKind kind;
     HistoryId history;

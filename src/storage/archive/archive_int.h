@@ -7,6 +7,7 @@
 #include "storage/archive/backup_label.h"
 #include "storage/archive/backup_status.h"
 #include "storage/archive/blocks.h"
+#include "storage/archive/clock_log.h"
 #include "storage/archive/hold.h"
 
 /* ---- history.c ---- */
@@ -23,6 +24,7 @@ STATIC_ASSERT(sizeof(HistoryEntry) == 40, "on-disk format");
 typedef struct Lineage {
     uint8_t uuid[16];
     bool unsettled;
+    uint16_t n_copies; /* so many of the last entries were begun by copies of the directory, and have lost no WAL */
     VEC(HistoryEntry) entries;
 } Lineage;
 
@@ -35,9 +37,14 @@ STATUS lineage_parse(Ctx *cx, Str bytes, const char *name, Lineage *io_lineage);
 void lineage_write(const Lineage *lineage, StrBuf *out);
 /* Returns the index of the history in the lineage, or entries.n if it is not there. */
 size_t lineage_find(const Lineage *lineage, HistoryId id);
+/* Returns the LSN at which the lineage leaves its entry of that index, or LSN_MAX for the last. */
+Lsn lineage_leaves_at(const Lineage *lineage, size_t index);
 
 /* Begins a new history at `fork`, the end of the WAL, and saves the lineage. The next WAL block goes to `place`. */
 STATUS history_fork(Ctx *cx, Store *s, Lsn fork, WalPlace place);
+
+/* Does the same for a copy of the directory, at a position that the WAL has passed. Only the archiver calls it. */
+STATUS history_fork_copy(Ctx *cx, Store *s, Lsn fork, WalPlace place);
 
 /* Reads the lineage of a history from an archive. Fails with ST_FILE_NOT_FOUND or ST_CORRUPTED. */
 STATUS lineage_read_archived(Ctx *cx, Vfs *archive, HistoryId id, Lineage *io_lineage);
@@ -91,6 +98,46 @@ bool archive_state_is_idle(Store *s, Lsn until);
 /* Retains for the archive all WAL that no checkpoint has released, and returns the stream_place where it begins. */
 WalPlace archive_state_hold_all(Store *s);
 
+/* ---- copies.c: for the archiver, which alone changes the archive state ---- */
+
+/* Begins a new history if a single server's directory is not the one that copy_record_directory has recorded. */
+STATUS copy_check_directory(Ctx *cx, Store *s);
+/* Records that this directory archives the store's history. Returns false if that fails, as on a full disk. */
+MUST_CHECK bool copy_record_directory(Ctx *cx, Store *s);
+/* Begins a new history at the end of the archived WAL of a single server, and logs `reason`. */
+STATUS copy_begin_history(Ctx *cx, Store *s, const char *reason);
+
+/* ---- clock_log.c ---- */
+
+enum { CLOCK_JUMPS_MAX = 16 };
+
+typedef struct ClockJump {
+    int64_t before_us, after_us;
+} ClockJump;
+
+/* The body of WAL_CLOCK. Both lists have the oldest first. */
+typedef struct ClockRecord {
+    int64_t seen_us; /* the last reading of the clock; 0 = none */
+    uint64_t n_jumps;
+    ClockJump jumps[CLOCK_JUMPS_MAX];
+    DoubtfulPeriods periods;
+} ClockRecord;
+STATIC_ASSERT(sizeof(ClockRecord) == 664, "on-disk format");
+
+typedef struct ClockLog {
+    ClockRecord record;
+    bool is_running;           /* this process has made the last reading, */
+    int64_t seen_boot_us;      /* at this os_boot_us */
+    bool is_logged;            /* the WAL has a record, so it may get more */
+    bool is_unlogged;          /* a period has changed since the last record */
+    _Atomic bool is_unsettled; /* `is_unlogged`, or a period is open */
+} ClockLog;
+
+/* Logs the ClockRecord, if the store may. Does not wait for the flush. */
+STATUS clock_log_write(Ctx *cx, Store *s);
+/* Replays a record of clock_log_write, by adopting it. It is a ReplayFn. */
+STATUS clock_log_replay(void *store, Ctx *cx, const WalRecord *rec);
+
 /* ---- backup_status.c ---- */
 
 /* Loads the status from its file, if there is an intact one. In a cluster, replay then replaces it. */
@@ -123,7 +170,9 @@ struct Retention {
     _Atomic bool archive_fails;       /* the last attempt has */
     ArchiveState archive; /* the archiver's thread alone changes it; in a cluster replay too, under `mutex` */
     BackupStatus status;  /* under `mutex` */
+    ClockLog clock;       /* under `mutex` */
     struct Archiver *_Atomic archiver;
+    Mutex lineage_mutex; /* RANK_LEAF. In an open store only the archiver changes `lineage`, and may read it without. */
     Lineage lineage;
     bool is_backup, was_node; /* from restore_prepare to restore_finish */
 };

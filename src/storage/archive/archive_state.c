@@ -6,6 +6,7 @@
  */
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/archive/history_fork.h"
 #include "storage/archive/side_file.h"
 #include "storage/wal/kept_log.h"
 
@@ -98,7 +99,8 @@ static Status read_state(Ctx *cx, Store *s, ArchiveState *out_state)
         log_line(s->log, LOG_WARNING, "file \"" ARCHIVE_STATE_FILE "\" is damaged; all log is archived again");
         *out_state = (ArchiveState){.next = {1, 0}};
     } else if (out_state->history.v != store_history(s).v) {
-        *out_state = (ArchiveState){0};
+        const bool is_of_original = store_continues_history(s, out_state->history); /* after a crash in copies.c */
+        *out_state = (ArchiveState){.next.segment = is_of_original ? out_state->next.segment : 0};
     }
     return st;
 }

@@ -9,6 +9,7 @@
 #include "os/shell.h"
 #include "s3/location.h"
 #include "storage/archive/backup_status.h"
+#include "storage/archive/copies.h"
 #include "storage/archive/shipper.h"
 
 enum {
@@ -25,11 +26,13 @@ typedef struct Settings {
     StrBuf directory, command;
     S3Config s3;
     int64_t timeout_us;
-    bool may_give_up, is_folder;
+    bool may_give_up, is_turned_off, is_folder;
 } Settings;
 
 struct Archiver {
     Store *store;
+    void (*watch_clock)(void *arg, Ctx *cx);
+    void *arg;
     OsThread *thread;
     _Atomic uint32_t interrupt;
     _Atomic bool is_one_of_several;
@@ -46,6 +49,7 @@ struct Archiver {
     Shipper shipper;
     Vfs *bucket; /* kept between rounds, for its connection; may be NULL */
     int64_t due_us, complained_us;
+    bool has_checked_copy, has_recorded_directory, has_had_directory;
 };
 
 /* ---- settings ---- */
@@ -70,13 +74,37 @@ static void settings_swap(Settings *a, Settings *b)
     *b = other;
 }
 
+/* A full disk must not keep the archiver from releasing WAL, so the record may have to wait. */
+static Status follow_directory(Ctx *cx, Archiver *a, bool archives)
+{
+    if (a->store->wal->entries != NULL) {
+        return archives ? copy_check_node(cx, a->store) : ST_OK;
+    }
+    TRY(a->has_checked_copy ? ST_OK : copy_check_directory(cx, a->store));
+    a->has_checked_copy = true;
+    if (archives && !a->has_recorded_directory) {
+        a->has_recorded_directory = copy_record_directory(cx, a->store);
+    }
+    return ST_OK;
+}
+
+static Status refuse_to_end(Ctx *cx)
+{
+    const Status st = err_set(cx->err, ST_CONFIG_FILE_ERROR,
+                              "the cluster has an archive, but archive_directory is not set on its leader");
+    err_hint(cx->err, "Set it with ALTER SYSTEM. To end the archive, set it to ''.");
+    return st;
+}
+
 /* Takes or gives up the hold on the log. */
 static Status follow_settings(Ctx *cx, Archiver *a, const Settings *settings)
 {
     Store *s = a->store;
     const ArchiveState *state = &s->retention->archive;
+    TRY(follow_directory(cx, a, settings->directory.len > 0));
     if (settings->directory.len > 0) {
-        const bool has_state = state->history.v != 0;
+        const bool has_state = state->history.v == store_history(s).v;
+        a->has_had_directory = true;
         return has_state ? ST_OK : archive_state_begin(cx, s);
     }
     if (state->next.segment == 0) {
@@ -85,6 +113,9 @@ static Status follow_settings(Ctx *cx, Archiver *a, const Settings *settings)
     if (state->directory != 0 && !settings->may_give_up) {
         log_line(s->log, LOG_WARNING, "archive_directory is not set, so the log is kept until a server archives it");
         return ST_OK;
+    }
+    if (state->directory != 0 && s->wal->entries != NULL && !a->has_had_directory && !settings->is_turned_off) {
+        return refuse_to_end(cx);
     }
     if (state->directory != 0) {
         log_line(s->log, LOG_WARNING, "archive_directory is not set any more; the archive ends here");
@@ -195,6 +226,21 @@ static Status attempt(Ctx *cx, Archiver *a)
     return st;
 }
 
+static Status archive_log(Ctx *cx, Archiver *a)
+{
+    if (a->watch_clock != NULL) {
+        a->watch_clock(a->arg, cx);
+    }
+    a->shipper.has_rival = false;
+    const Status st = attempt(cx, a);
+    if (!a->shipper.has_rival) {
+        return st;
+    }
+    err_clear(cx->err);
+    TRY(copy_begin_history(cx, a->store, "another copy of this data directory has written to the archive"));
+    return attempt(cx, a);
+}
+
 /* Any round of a leader may be its last. A single server that has not failed spares itself a write in each round. */
 static void save_status(Archiver *a, int64_t complete_us, bool is_failing)
 {
@@ -241,7 +287,7 @@ static void take_turn(Ctx *cx, Archiver *a, bool asked)
     const int64_t begin_us = os_monotonic_us();
     Status st = follow_settings(cx, a, &a->settings);
     a->shipper.is_asked = asked;
-    st = st == ST_OK && archives ? attempt(cx, a) : st;
+    st = st == ST_OK && archives ? archive_log(cx, a) : st;
     if (st != ST_OK && atomic_load(&a->interrupt) != 0) {
         log_line(a->store->log, LOG_WARNING, "the archive is not complete; the next start archives the rest");
         return;
@@ -293,7 +339,7 @@ static Status take_settings(Ctx *cx, Archiver *a, Settings *io_settings)
 {
     if (a->thread == NULL) {
         const Status st = follow_settings(cx, a, io_settings);
-        if (io_settings->directory.len == 0) {
+        if (io_settings->directory.len == 0 && st == ST_OK) {
             return st;
         }
         err_clear(cx->err); /* the thread tries again */
@@ -324,6 +370,7 @@ Status archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config)
     settings.s3.tries_twice = true; /* an outage shows at once, and the round is repeated */
     settings.timeout_us = config->timeout_us;
     settings.may_give_up = config->may_give_up;
+    settings.is_turned_off = config->is_turned_off;
     settings.is_folder = config->is_folder;
     const Status st = settings.directory.failed || settings.command.failed ? ctx_nomem(cx, strlen(config->command))
                                                                            : take_settings(cx, a, &settings);
@@ -338,6 +385,8 @@ Status archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **
         return ctx_nomem(cx, sizeof *a);
     }
     a->store = s;
+    a->watch_clock = config->watch_clock;
+    a->arg = config->arg;
     a->shipper = (Shipper){.store = s, .finished = file_finished, .arg = a};
     mutex_init(&a->mutex, RANK_TASK);
     cond_init(&a->wake);
@@ -405,7 +454,7 @@ Status archiver_flush(Ctx *cx, Archiver *a, bool *out_done)
     Status st = ST_OK;
     ctx_wait_begin(cx, WAIT_LOG);
     mutex_lock(&a->mutex);
-    const uint64_t mine = a->has_directory ? ++a->requests : 0;
+    const uint64_t mine = a->has_directory || a->stats.failing_since_us != 0 ? ++a->requests : 0;
     cond_signal(&a->wake);
     while (st == ST_OK && a->served < mine && os_monotonic_us() < until_us) {
         (void)cond_wait_for(&a->done, &a->mutex, INTERRUPT_LOOK_US);

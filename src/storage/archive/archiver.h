@@ -21,6 +21,11 @@ typedef struct ArchiverConfig {
      * server that archives.
      */
     bool may_give_up;
+    /* The directory is empty on purpose. Otherwise a new leader of a cluster fails, and keeps the WAL for the archive. */
+    bool is_turned_off;
+    /* Called before each round, so that the archive learns of a clock that was set back (clock_log.h). May be NULL. */
+    void (*watch_clock)(void *arg, Ctx *cx);
+    void *arg;
     bool is_folder; /* of a larger archive, which is made too if there is a command */
 } ArchiverConfig;
 

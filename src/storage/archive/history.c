@@ -18,7 +18,7 @@ typedef struct LineageHeader {
     uint64_t magic;
     uint8_t uuid[16];
     uint32_t n_entries;
-    uint32_t unsettled;
+    uint16_t unsettled, n_copies;
 } LineageHeader;
 STATIC_ASSERT(sizeof(LineageHeader) == 32, "on-disk format");
 
@@ -41,8 +41,10 @@ bool history_id_parse(Str text, HistoryId *out_id)
 
 void lineage_write(const Lineage *lineage, StrBuf *out)
 {
-    LineageHeader h = {
-        .magic = LINEAGE_MAGIC, .n_entries = (uint32_t)lineage->entries.n, .unsettled = lineage->unsettled};
+    LineageHeader h = {.magic = LINEAGE_MAGIC,
+                       .n_entries = (uint32_t)lineage->entries.n,
+                       .unsettled = lineage->unsettled,
+                       .n_copies = lineage->n_copies};
     ASSERT(out->len == 0);
     memcpy(h.uuid, lineage->uuid, sizeof h.uuid);
     strbuf_append(out, &h, sizeof h);
@@ -58,7 +60,7 @@ Status lineage_parse(Ctx *cx, Str bytes, const char *name, Lineage *io_lineage)
         memcpy(&h, bytes.p, sizeof h);
     }
     const size_t summed = sizeof h + (size_t)h.n_entries * sizeof(HistoryEntry);
-    if (h.magic != LINEAGE_MAGIC || h.n_entries == 0 || bytes.len != summed + sizeof(uint64_t) ||
+    if (h.magic != LINEAGE_MAGIC || h.n_entries <= h.n_copies || bytes.len != summed + sizeof(uint64_t) ||
         load_u64(bytes.p + summed) != wal_hash(bytes.p, summed)) {
         return err_set(cx->err, ST_CORRUPTED, "file \"%s\" is damaged", name);
     }
@@ -68,6 +70,7 @@ Status lineage_parse(Ctx *cx, Str bytes, const char *name, Lineage *io_lineage)
     memcpy(io_lineage->entries.v, bytes.p + sizeof h, summed - sizeof h);
     io_lineage->entries.n = h.n_entries;
     io_lineage->unsettled = h.unsettled != 0;
+    io_lineage->n_copies = h.n_copies;
     memcpy(io_lineage->uuid, h.uuid, sizeof h.uuid);
     return ST_OK;
 }
@@ -82,11 +85,17 @@ size_t lineage_find(const Lineage *lineage, HistoryId id)
     return lineage->entries.n;
 }
 
-static Status save(Ctx *cx, Store *s)
+Lsn lineage_leaves_at(const Lineage *lineage, size_t index)
+{
+    ASSERT(index < lineage->entries.n);
+    return index + 1 < lineage->entries.n ? lineage->entries.v[index + 1].fork : LSN_MAX;
+}
+
+static Status save(Ctx *cx, Store *s, const Lineage *lineage)
 {
     StrBuf bytes;
     strbuf_init(&bytes, s->budget);
-    lineage_write(&s->retention->lineage, &bytes);
+    lineage_write(lineage, &bytes);
     const Status st =
         bytes.failed ? ctx_nomem(cx, bytes.len) : side_file_write(cx, s->vfs, HISTORY_FILE, strbuf_str(&bytes));
     strbuf_done(&bytes);
@@ -153,7 +162,7 @@ Status history_load(Ctx *cx, Store *s)
     if (s->config.salvage != NULL) { /* a repair may lose commits, so no earlier history leads to its result */
         lineage->unsettled = true;
         TRY(add(cx, lineage, (HistoryEntry){.id = random_id(), .time_us = os_wall_us()}));
-        return save(cx, s);
+        return save(cx, s, lineage);
     }
     TRY(vfs_exists(s->vfs, HISTORY_FILE, cx->err, &exists));
     const uint64_t first = load_u64(s->control.uuid);
@@ -171,7 +180,41 @@ Status history_fork(Ctx *cx, Store *s, Lsn fork, WalPlace place)
     }
     TRY(add(cx, lineage, (HistoryEntry){random_id(), fork, place, os_wall_us()}));
     lineage->unsettled = true;
-    return save(cx, s);
+    lineage->n_copies = 0;
+    return save(cx, s, lineage);
+}
+
+static Status save_with_copy(Ctx *cx, Store *s, Lsn fork, WalPlace place, Lineage *io_next)
+{
+    const Lineage *lineage = &s->retention->lineage;
+    const HistoryEntry *own = &lineage->entries.v[lineage->entries.n - 1];
+    memcpy(io_next->uuid, lineage->uuid, sizeof lineage->uuid);
+    io_next->unsettled = lineage->unsettled;
+    io_next->n_copies = (uint16_t)(lineage->n_copies + (lineage->n_copies < UINT16_MAX));
+    for (size_t i = 0; i < lineage->entries.n; i++) {
+        TRY(add(cx, io_next, lineage->entries.v[i]));
+    }
+    /* The parent may have archived nothing of its own yet. */
+    TRY(add(cx, io_next,
+            (HistoryEntry){random_id(), lsn_max(fork, own->fork), place_before(place, own->place) ? own->place : place,
+                           os_wall_us()}));
+    return save(cx, s, io_next);
+}
+
+Status history_fork_copy(Ctx *cx, Store *s, Lsn fork, WalPlace place)
+{
+    struct Retention *r = s->retention;
+    Lineage next = {.entries.budget = s->budget};
+    const Status st = save_with_copy(cx, s, fork, place, &next);
+    if (st == ST_OK) {
+        const Lineage previous = r->lineage;
+        mutex_lock(&r->lineage_mutex);
+        r->lineage = next;
+        mutex_unlock(&r->lineage_mutex);
+        next = previous;
+    }
+    VEC_DONE(&next.entries);
+    return st;
 }
 
 bool history_is_unsettled(const Store *s)
@@ -182,25 +225,37 @@ bool history_is_unsettled(const Store *s)
 Status history_settle(Ctx *cx, Store *s)
 {
     s->retention->lineage.unsettled = false;
-    return save(cx, s);
+    return save(cx, s, &s->retention->lineage);
 }
 
 /* ---- positions ---- */
 
+static const Lineage *lock_lineage(const Store *s)
+{
+    mutex_lock(&s->retention->lineage_mutex);
+    return &s->retention->lineage;
+}
+
+static void unlock_lineage(const Store *s)
+{
+    mutex_unlock(&s->retention->lineage_mutex);
+}
+
 HistoryId store_history(const Store *s)
 {
-    const Lineage *lineage = &s->retention->lineage;
-    return lineage->entries.v[lineage->entries.n - 1].id;
+    const Lineage *lineage = lock_lineage(s);
+    const HistoryId id = lineage->entries.v[lineage->entries.n - 1].id;
+    unlock_lineage(s);
+    return id;
 }
 
 Lsn history_shared_until(const Store *s, HistoryId id)
 {
-    const Lineage *lineage = &s->retention->lineage;
+    const Lineage *lineage = lock_lineage(s);
     const size_t at = lineage_find(lineage, id);
-    if (at == lineage->entries.n) {
-        return LSN_NONE;
-    }
-    return at + 1 == lineage->entries.n ? LSN_MAX : lineage->entries.v[at + 1].fork;
+    const Lsn until = at < lineage->entries.n ? lineage_leaves_at(lineage, at) : LSN_NONE;
+    unlock_lineage(s);
+    return until;
 }
 
 Status history_check_position(Store *s, HistoryId id, Lsn position, Error *err)
@@ -226,5 +281,17 @@ Status history_check_position(Store *s, HistoryId id, Lsn position, Error *err)
 
 bool store_history_is_fork(const Store *s)
 {
-    return s->retention->lineage.entries.n > 1;
+    const Lineage *lineage = lock_lineage(s);
+    const bool is_fork = lineage->entries.n - lineage->n_copies > 1;
+    unlock_lineage(s);
+    return is_fork;
+}
+
+bool store_continues_history(const Store *s, HistoryId id)
+{
+    const Lineage *lineage = lock_lineage(s);
+    const size_t at = lineage_find(lineage, id);
+    const bool continues = at < lineage->entries.n && at + 1 + lineage->n_copies >= lineage->entries.n;
+    unlock_lineage(s);
+    return continues;
 }

@@ -6,7 +6,7 @@
  * there equal LSNs mean different records, so the copy begins a new *history*: a random id, kept with its parent and
  * the LSN of the fork. A position is meaningful only together with the id of its history.
  *
- * The history of a store changes only inside store_open, so all of this may be read without a lock afterwards.
+ * An open store changes its history only if the archiver finds it to be a copy (copies.c). Any thread may read it.
  */
 #ifndef RDB_STORAGE_ARCHIVE_HISTORY_H
 #define RDB_STORAGE_ARCHIVE_HISTORY_H

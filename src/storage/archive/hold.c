@@ -10,6 +10,7 @@ Status retention_open(Ctx *cx, Store *s)
         return ctx_nomem(cx, sizeof *r);
     }
     mutex_init(&r->mutex, RANK_ENGINE);
+    mutex_init(&r->lineage_mutex, RANK_LEAF);
     r->redo.v = s->control.redo_lsn;
     atomic_init(&r->limit_bytes, UINT64_MAX);
     atomic_init(&r->unarchived, LSN_MAX.v);
@@ -29,6 +30,7 @@ void retention_close(Store *s)
         hold->store = NULL;
     }
     VEC_DONE(&r->lineage.entries);
+    mutex_done(&r->lineage_mutex);
     mutex_done(&r->mutex);
     mem_free(s->budget, r, sizeof *r);
 }

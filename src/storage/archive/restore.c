@@ -9,6 +9,7 @@
  * B5  Pages in use get their blocks before the label goes (E2). A backup has holes for zeros, and redo allocates nothing.
  * B6  The times of commits never fall, so they stay ahead of a clock that was set back. Such times do not decide a target.
  * B7  A file may claim to be complete up to a time that was ahead too. So only the newest claim counts, and none ends the search.
+ * B8  A target time is refused if it lies in a doubtful period (clock_log.h), or if the next commit's time does.
  */
 #include "storage/archive/restore.h"
 
@@ -212,6 +213,45 @@ static Status check_clock(Ctx *cx, const Search *search, int64_t made_before_us)
     return st;
 }
 
+static bool is_doubtful(const Search *search, const ArchiveEntry *period)
+{
+    const Restore *r = search->restore;
+    if (period->kind != ARCHIVE_CLOCK || (r->wants_all && !search->met) ||
+        lsn_le(history_shared_until(search->store, period->history), search->end)) {
+        return false;
+    }
+    const int64_t next_us = search->met ? r->first_left_out.time_us : r->time_us;
+    return r->time_us < (int64_t)period->last && (int64_t)period->place.offset <= next_us;
+}
+
+/* B8 */
+static Status check_periods(Ctx *cx, const Search *search, const ArchiveEntries *entries)
+{
+    const Restore *r = search->restore;
+    for (size_t i = 0; r->target == RESTORE_TO_TIME && r->before_ts.v == 0 && i < entries->n; i++) {
+        const ArchiveEntry *period = &entries->v[i];
+        if (!is_doubtful(search, period)) {
+            continue;
+        }
+        const Status st =
+            err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                    "the target time cannot be found: commits with times from %s to %s were ahead of the clock",
+                    moment_text((int64_t)period->place.offset).text, moment_text((int64_t)period->last).text);
+        err_detail(cx->err, "The commits with times up to %s end at LSN %s.", moment_text(r->time_us).text,
+                   position_text(search->end).text);
+        if (search->met) {
+            err_hint(cx->err,
+                     "The clock has been set back. Use --to-lsn or --before-xid; the next commit is that of "
+                     "transaction %llu.",
+                     (unsigned long long)r->first_left_out.xid.v);
+        } else {
+            err_hint(cx->err, "The clock has been set back. Use --to-lsn or --before-xid, or leave the target out.");
+        }
+        return st;
+    }
+    return ST_OK;
+}
+
 /* B6, once the wrong time has passed or if it is near. The commits may also come from an archiving cycle that was cut short. */
 static Status check_rest(Ctx *cx, const Search *search)
 {
@@ -283,6 +323,9 @@ static Status find_target(Ctx *cx, Search *search)
     }
     search->ends_us = archived.complete_us;
     st = st == ST_OK ? search_archive(cx, search, &f) : st;
+    if (st == ST_OK) {
+        st = check_periods(cx, search, &f.entries);
+    }
     fetch_done(&f);
     TRY(st == ST_OK ? check_clock(cx, search, os_wall_us()) : st);
     return check_rest(cx, search);

@@ -36,8 +36,10 @@ Status round_finish_file(Ctx *cx, Round *r, ArchiveState after)
     return finish_pending(cx, r);
 }
 
-static Status refuse_other_copy(Ctx *cx, const ArchiveEntry *entry)
+static Status refuse_other_copy(Ctx *cx, const Round *r, const ArchiveEntry *entry)
 {
+    const ArchiveState state = state_of(r);
+    r->shipper->has_rival = !is_cluster(r) && state.directory == r->directory && state.next.offset != 0;
     const Status st =
         err_set(cx->err, ST_FILE_EXISTS, "archive file \"%s\" was written by another copy of this data directory",
                 archive_name(entry).text);
@@ -60,24 +62,24 @@ static Status put(Ctx *cx, Round *r, Str content)
     }
     TRY(side_file_read(cx, r->archive, name.text, &r->blocks));
     return str_eq(strbuf_str(&r->blocks), content) ? vfs_sync_dir(r->archive, "", cx->err)
-                                                   : refuse_other_copy(cx, entry);
+                                                   : refuse_other_copy(cx, r, entry);
 }
 
 /* A bucket that locks its objects must not stop the archive. */
-static Status remove_keyring(Ctx *cx, Round *r, const ArchiveEntry *keyring)
+static Status remove_unless_locked(Ctx *cx, Round *r, const char *name)
 {
-    const Status st = side_file_remove(cx, r->archive, archive_name(keyring).text);
+    const Status st = side_file_remove(cx, r->archive, name);
     if (!location_keeps_object(r->archive, st)) {
         return st;
     }
-    log_error(r->store->log, LOG_WARNING, cx->err, "removing an older keyring from the archive");
+    log_error(r->store->log, LOG_WARNING, cx->err, "removing an outdated file from the archive");
     err_clear(cx->err);
     return ST_OK;
 }
 
 /* ---- the first round with an archive ---- */
 
-static Status ship_lineage(Ctx *cx, Round *r, uint64_t directory)
+static Status ship_lineage(Ctx *cx, Round *r)
 {
     Lineage lineage = r->store->retention->lineage;
     ArchiveState after = state_of(r);
@@ -86,7 +88,7 @@ static Status ship_lineage(Ctx *cx, Round *r, uint64_t directory)
     strbuf_reset(&r->content);
     lineage_write(&lineage, &r->content);
     TRY(r->content.failed ? ctx_nomem(cx, r->content.len) : put(cx, r, strbuf_str(&r->content)));
-    after.directory = directory;
+    after.directory = r->directory;
     after.keyring = 0;
     return round_finish_file(cx, r, after);
 }
@@ -106,7 +108,7 @@ static Status adopt(Ctx *cx, Round *r, const ArchiveEntry *newest)
         TRY(block_reader_get(cx, &r->reader, header.last_offset, header.end_offset, &own));
     }
     if (own.bytes == NULL || own.checksum != header.last_checksum) {
-        return refuse_other_copy(cx, newest);
+        return refuse_other_copy(cx, r, newest);
     }
     TRY(vfs_sync_dir(r->archive, "", cx->err));
     ArchiveState after = state_of(r);
@@ -118,21 +120,45 @@ static Status adopt(Ctx *cx, Round *r, const ArchiveEntry *newest)
     return is_next ? round_finish_file(cx, r, after) : archive_state_save(cx, r->store, after);
 }
 
-static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, uint64_t directory)
+/* Where a command takes the files away, each node of a cluster may have a directory of its own, which is empty. */
+static bool keeps_confirmation(const Round *r)
+{
+    return r->shipper->files_may_leave && !is_cluster(r);
+}
+
+/* A5 */
+static Status require_presence(Ctx *cx, Round *r, bool has_own_files, bool *out_is_confirmed)
+{
+    TRY(vfs_exists(r->archive, ARCHIVE_CONFIRMED_FILE, cx->err, out_is_confirmed));
+    const bool was_used = state_of(r).directory == r->directory && !(r->shipper->files_may_leave && is_cluster(r));
+    if (was_used && !has_own_files && !*out_is_confirmed) {
+        const Status st = err_set(cx->err, ST_FILE_NOT_FOUND,
+                                  "archive \"%s\" has none of the files that were written to it", vfs_root(r->archive));
+        err_hint(cx->err, "Mount it. To begin anew, create an empty file \"" ARCHIVE_CONFIRMED_FILE
+                          "\" in it, and take a new backup.");
+        return st;
+    }
+    return keeps_confirmation(r) && !*out_is_confirmed
+               ? side_file_write(cx, r->archive, ARCHIVE_CONFIRMED_FILE, STR_LIT(""))
+               : ST_OK;
+}
+
+static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries)
 {
     Shipper *sh = r->shipper;
     const ArchiveEntry *newest = NULL;
-    bool has_lineage = false;
+    bool has_lineage = false, has_own_files = false, is_confirmed = false;
     sh->mark = sh->keyring = (ArchiveEntry){0};
     for (size_t i = 0; i < entries->n; i++) {
         const ArchiveEntry *e = &entries->v[i];
         if (e->history.v != store_history(r->store).v) {
             continue;
         }
+        has_own_files = true;
         has_lineage |= e->kind == ARCHIVE_LINEAGE;
         sh->mark = e->kind == ARCHIVE_MARK ? *e : sh->mark;
         if (e->kind == ARCHIVE_KEYRING && sh->keyring.last != 0) { /* a crash has left the older one */
-            TRY(remove_keyring(cx, r, &sh->keyring));
+            TRY(remove_unless_locked(cx, r, archive_name(&sh->keyring).text));
         }
         sh->keyring = e->kind == ARCHIVE_KEYRING ? *e : sh->keyring;
         if (e->kind == ARCHIVE_LOG &&
@@ -140,56 +166,71 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
             newest = e;
         }
     }
+    TRY(require_presence(cx, r, has_own_files, &is_confirmed));
     const ArchiveState state = state_of(r);
     if (is_cluster(r)) { /* what an earlier leader has archived and not logged is archived again */
-        TRY(newest != NULL && place_before(r->limit, archive_entry_end(newest)) ? refuse_other_copy(cx, newest)
+        TRY(newest != NULL && place_before(r->limit, archive_entry_end(newest)) ? refuse_other_copy(cx, r, newest)
                                                                                 : ST_OK);
     } else if (newest != NULL && place_is_stream(newest->place)) {
-        return refuse_other_copy(cx, newest);
+        return refuse_other_copy(cx, r, newest);
     } else if (newest != NULL && place_before(state.next, archive_entry_end(newest))) {
         TRY(adopt(cx, r, newest));
     } else if (newest != NULL && state.next.offset == 0 && newest->place.segment + 1 < state.next.segment) {
         log_line(r->store->log, LOG_WARNING, "the archive has a gap after file \"%s\"; take a new backup",
                  archive_name(newest).text);
     }
-    const bool known = state.directory == directory && (has_lineage || sh->files_may_leave);
-    TRY(known ? ST_OK : ship_lineage(cx, r, directory));
-    if (!known && state.directory == directory) {
+    const bool known = state.directory == r->directory && (has_lineage || sh->files_may_leave);
+    TRY(known ? ST_OK : ship_lineage(cx, r));
+    if (!known && state.directory == r->directory) {
         sh->n_losses++;
         log_line(r->store->log, LOG_WARNING,
                  "archive \"%s\" lacks files that were written to it; archiving goes on, but take a new backup",
                  vfs_root(r->archive));
     }
+    if (is_confirmed && !known && !sh->files_may_leave) { /* it confirms one loss */
+        return remove_unless_locked(cx, r, ARCHIVE_CONFIRMED_FILE);
+    }
     return ST_OK;
 }
 
-static Status attach(Ctx *cx, Round *r, uint64_t directory)
+static Status attach(Ctx *cx, Round *r)
 {
     ArchiveEntries entries = {.budget = cx->budget};
     Status st = archive_list(cx, r->archive, &entries);
-    st = st == ST_OK ? attach_listed(cx, r, &entries, directory) : st;
+    st = st == ST_OK ? attach_listed(cx, r, &entries) : st;
     VEC_DONE(&entries);
-    r->shipper->attached = st == ST_OK ? directory : 0;
+    r->shipper->attached = st == ST_OK ? r->directory : 0;
     return st;
 }
 
-static Status detach_if_missing(Ctx *cx, Round *r, const ArchiveEntry *entry)
+static Status detach_if_missing(Ctx *cx, Round *r, const char *name)
 {
     bool exists = false;
-    TRY(vfs_exists(r->archive, archive_name(entry).text, cx->err, &exists));
+    TRY(vfs_exists(r->archive, name, cx->err, &exists));
     r->shipper->attached = exists ? r->shipper->attached : 0;
     return ST_OK;
 }
 
-/* A4. Writing succeeds also in an archive that somebody has emptied. */
-static Status stay_attached(Ctx *cx, Round *r, uint64_t directory)
+/* A4. Writing succeeds also in an archive that somebody has emptied. A copy of this server would replace the mark. */
+static Status look_for_changes(Ctx *cx, Round *r)
 {
     const Shipper *sh = r->shipper;
-    if (sh->attached == directory && !sh->files_may_leave) {
-        TRY(detach_if_missing(cx, r, &(ArchiveEntry){.kind = ARCHIVE_LINEAGE, .history = store_history(r->store)}));
-        TRY(sh->keyring.last != 0 ? detach_if_missing(cx, r, &sh->keyring) : ST_OK);
+    if (sh->mark.history.v != 0 && !sh->finishes_marks && !is_cluster(r)) {
+        TRY(detach_if_missing(cx, r, archive_name(&sh->mark).text));
     }
-    return sh->attached != directory ? attach(cx, r, directory) : ST_OK;
+    if (sh->files_may_leave) {
+        return keeps_confirmation(r) ? detach_if_missing(cx, r, ARCHIVE_CONFIRMED_FILE) : ST_OK;
+    }
+    const ArchiveEntry lineage = {.kind = ARCHIVE_LINEAGE, .history = store_history(r->store)};
+    TRY(detach_if_missing(cx, r, archive_name(&lineage).text));
+    return sh->keyring.last != 0 ? detach_if_missing(cx, r, archive_name(&sh->keyring).text) : ST_OK;
+}
+
+static Status stay_attached(Ctx *cx, Round *r)
+{
+    const Shipper *sh = r->shipper;
+    TRY(sh->attached == r->directory ? look_for_changes(cx, r) : ST_OK);
+    return sh->attached != r->directory ? attach(cx, r) : ST_OK;
 }
 
 /* ---- the keyring ---- */
@@ -209,15 +250,36 @@ static Status ship_keyring(Ctx *cx, Round *r)
     TRY(keyring_export(cx, r->store->keyring, &r->content, &after.keyring));
     sh->current = (ArchiveEntry){.kind = ARCHIVE_KEYRING, .history = store_history(r->store), .last = after.keyring};
     if (after.keyring < older.last) { /* in a cluster: another node has changed its master key before this one */
-        return is_cluster(r) ? archive_state_save(cx, r->store, after) : refuse_other_copy(cx, &older);
+        return is_cluster(r) ? archive_state_save(cx, r->store, after) : refuse_other_copy(cx, r, &older);
     }
     if (after.keyring > older.last) {
         TRY(put(cx, r, strbuf_str(&r->content)));
         /* It may be sealed by a master key that was replaced because it had leaked. */
-        TRY(older.last != 0 ? remove_keyring(cx, r, &older) : ST_OK);
+        TRY(older.last != 0 ? remove_unless_locked(cx, r, archive_name(&older).text) : ST_OK);
     }
     sh->keyring = sh->current;
     return round_finish_file(cx, r, after);
+}
+
+/* ---- the clock ---- */
+
+/* A6: the periods are read after the round's limit was. */
+static Status ship_periods(Ctx *cx, Round *r)
+{
+    Shipper *sh = r->shipper;
+    const HistoryId history = store_history(r->store);
+    const uint64_t archive = (r->directory ^ history.v) | 1;
+    DoubtfulPeriods periods = clock_log_periods(r->store);
+    for (DoubtfulPeriod *p = periods.v; p < periods.v + periods.n; p++) {
+        if (p->archive != archive) {
+            p->archive = archive;
+            sh->current = (ArchiveEntry){ARCHIVE_CLOCK, history, {0, (uint64_t)p->from_us}, (uint64_t)p->until_us};
+            TRY(put(cx, r, STR_LIT("")));
+            TRY(sh->finished(sh->arg, cx, &sh->current));
+            TRY(clock_log_set_archived(cx, r->store, p));
+        }
+    }
+    return ST_OK;
 }
 
 /* ---- the log ---- */
@@ -374,14 +436,15 @@ static Status find_limit(Ctx *cx, Round *r)
     return st;
 }
 
-static Status run(Ctx *cx, Round *r, uint64_t directory)
+static Status run(Ctx *cx, Round *r)
 {
     Shipper *sh = r->shipper;
-    sh->has_pending &= sh->pending.directory == directory;
+    sh->has_pending &= sh->pending.directory == r->directory;
     TRY(sh->has_pending ? finish_pending(cx, r) : ST_OK);
     TRY(find_limit(cx, r));
-    TRY(stay_attached(cx, r, directory));
+    TRY(stay_attached(cx, r));
     TRY(ship_keyring(cx, r));
+    TRY(ship_periods(cx, r));
     const WalPlace before = state_of(r).next;
     if (place_before(before, r->limit)) {
         TRY(is_cluster(r) ? stream_ship(cx, r) : ship_log(cx, r));
@@ -399,12 +462,12 @@ static Status run(Ctx *cx, Round *r, uint64_t directory)
 
 Status shipper_round(Ctx *cx, Shipper *sh, Vfs *archive, uint64_t directory)
 {
-    Round r = {.shipper = sh, .store = sh->store, .archive = archive};
+    Round r = {.shipper = sh, .store = sh->store, .archive = archive, .directory = directory};
     ASSERT(directory != 0 && state_of(&r).next.segment != 0);
     strbuf_init(&r.blocks, cx->budget);
     strbuf_init(&r.content, cx->budget);
     Status st = block_reader_init(cx, sh->store, &r.reader);
-    st = st == ST_OK ? run(cx, &r, directory) : st;
+    st = st == ST_OK ? run(cx, &r) : st;
     block_reader_done(&r.reader);
     strbuf_done(&r.blocks);
     strbuf_done(&r.content);

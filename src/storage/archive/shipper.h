@@ -6,12 +6,18 @@
  * A2  The archive has a keyring with the key of each block before it has the block.
  * A3  No file gets other content. A keyring or a mark is removed when a newer one is there.
  * A4  A round succeeds only if the archive has the lineage and the keyring, unless `files_may_leave`.
+ * A5  Nothing is written to an archive that has lost all its files, as a bare mount point has, unless it has the file
+ *     ARCHIVE_CONFIRMED_FILE.
+ * A6  The archive has the file of a doubtful period before it has the WAL that follows the period's record.
  */
 #ifndef RDB_STORAGE_ARCHIVE_SHIPPER_H
 #define RDB_STORAGE_ARCHIVE_SHIPPER_H
 
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
+
+/* An operator creates it to begin an archive anew. Where files may leave, the shipper itself keeps it in the archive. */
+#define ARCHIVE_CONFIRMED_FILE ".rustdb-archive"
 
 typedef struct Shipper {
     Store *store;
@@ -24,6 +30,8 @@ typedef struct Shipper {
         finishes_marks; /* a round that has no log to ship calls `finished` for its mark, and repeats that with a newer one */
 
     ArchiveEntry current; /* the file at work, for reports of a failure */
+
+    bool has_rival; /* is set when a round fails because a copy of this single server continues the archived WAL */
 
     uint64_t n_losses; /* how often the archive has lacked the lineage that it was given */
 

@@ -10,7 +10,8 @@ typedef struct Round {
     Shipper *shipper;
     Store *store;
     Vfs *archive;
-    WalPlace limit; /* of this round: the end of the last flush; in a cluster the stream_place of the durable LSN */
+    uint64_t directory; /* identifies the archive, as in ArchiveState */
+    WalPlace limit;     /* of this round: the end of the last flush; in a cluster the stream_place of the durable LSN */
     int64_t complete_us; /* all commits up to then are before `limit`; 0 = not known */
     uint32_t key_id;     /* in a cluster: seals the files; the keyring is shipped after it is chosen (A2) */
     BlockReader reader;

@@ -17,9 +17,7 @@ enum {
 
 static Lsn fork_of_next(const Fetch *f)
 {
-    const Lineage *lineage = &f->store->retention->lineage;
-    const size_t next = f->by_lsn.history + 1;
-    return next < lineage->entries.n ? lineage->entries.v[next].fork : LSN_MAX;
+    return lineage_leaves_at(&f->store->retention->lineage, f->by_lsn.history);
 }
 
 bool fetch_needs_lsns(const Fetch *f, size_t first_history)

@@ -56,7 +56,7 @@ static Status describe_one(Ctx *cx, Listing *l, HistoryId id, ArchivedHistory *o
     ArchiveHeader header = {0};
     TRY(read_lineage(cx, l, id));
     const HistoryEntry *own = &l->lineage.entries.v[l->lineage.entries.n - 1];
-    *out = (ArchivedHistory){.id = id, .fork = own->fork, .fork_us = own->time_us};
+    *out = (ArchivedHistory){.id = id, .fork = own->fork, .fork_us = own->time_us, .is_copy = l->lineage.n_copies > 0};
     out->parent.v = l->lineage.entries.n > 1 ? own[-1].id.v : 0;
     for (size_t i = 0; i < l->entries.n; i++) {
         const ArchiveEntry *entry = &l->entries.v[i];
@@ -79,6 +79,11 @@ static Status describe_one(Ctx *cx, Listing *l, HistoryId id, ArchivedHistory *o
     return ST_OK;
 }
 
+static Status add_history(Ctx *cx, ArchivedHistories *io_histories, ArchivedHistory history)
+{
+    return VEC_PUSH(io_histories, history) ? ST_OK : ctx_nomem(cx, sizeof history);
+}
+
 static int by_fork_time(const void *a, const void *b)
 {
     const ArchivedHistory *x = a, *y = b;
@@ -93,7 +98,7 @@ Status archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories)
         ArchivedHistory history = {0};
         if (l.entries.v[i].kind == ARCHIVE_LINEAGE) {
             st = describe_one(cx, &l, l.entries.v[i].history, &history);
-            st = st != ST_OK || VEC_PUSH(io_histories, history) ? st : ctx_nomem(cx, sizeof history);
+            st = st == ST_OK ? add_history(cx, io_histories, history) : st;
         }
     }
     listing_close(&l);
@@ -113,6 +118,71 @@ Status archive_describe_history(Ctx *cx, Vfs *archive, HistoryId id, ArchivedHis
     TRY(st);
     *out_history = history;
     return ST_OK;
+}
+
+/* ---- successors ---- */
+
+static bool may_succeed(const Lineage *lineage, const uint8_t uuid[16], const BackupLabel *label)
+{
+    const size_t at = lineage_find(lineage, label->history), last = lineage->entries.n - 1;
+    return memcmp(lineage->uuid, uuid, sizeof lineage->uuid) == 0 && at != last &&
+           ((at < last && lsn_le(label->stop, lineage_leaves_at(lineage, at))) ||
+            lineage->entries.v[last].time_us > label->stop_us);
+}
+
+static Status describe_successors(Ctx *cx, Listing *l, const BackupLabel *label, ArchivedHistories *io_histories)
+{
+    uint8_t uuid[sizeof l->lineage.uuid];
+    TRY(read_lineage(cx, l, label->history));
+    memcpy(uuid, l->lineage.uuid, sizeof uuid);
+    for (const ArchiveEntry *e = l->entries.v; e < l->entries.v + l->entries.n; e++) {
+        ArchivedHistory own = {0}, other = {0};
+        if (e->kind != ARCHIVE_LINEAGE) {
+            continue;
+        }
+        TRY(read_lineage(cx, l, e->history));
+        TRY(may_succeed(&l->lineage, uuid, label) ? describe_one(cx, l, e->history, &other) : ST_OK);
+        if (other.n_files > 0 && io_histories->n == 0) {
+            TRY(describe_one(cx, l, label->history, &own));
+            TRY(add_history(cx, io_histories, own));
+        }
+        TRY(other.n_files > 0 ? add_history(cx, io_histories, other) : ST_OK);
+    }
+    return ST_OK;
+}
+
+Status archive_describe_successors(Ctx *cx, Vfs *archive, const BackupLabel *label, ArchivedHistories *io_histories)
+{
+    Listing l;
+    ASSERT(io_histories->n == 0);
+    Status st = listing_open(cx, archive, &l);
+    if (st == ST_OK) {
+        st = describe_successors(cx, &l, label, io_histories);
+    }
+    listing_close(&l);
+    return st;
+}
+
+Status archive_read_path(Ctx *cx, Vfs *archive, HistoryId id, HistoryPath *io_path)
+{
+    Lineage lineage = {.entries.budget = cx->budget};
+    Status st = lineage_read_archived(cx, archive, id, &lineage);
+    for (size_t i = 0; st == ST_OK && i < lineage.entries.n; i++) {
+        const HistoryStep step = {lineage.entries.v[i].id, lineage_leaves_at(&lineage, i)};
+        st = VEC_PUSH(io_path, step) ? ST_OK : ctx_nomem(cx, sizeof step);
+    }
+    VEC_DONE(&lineage.entries);
+    return st;
+}
+
+bool history_path_has(const HistoryPath *path, HistoryId id, Lsn end)
+{
+    for (size_t i = 0; i < path->n; i++) {
+        if (path->v[i].id.v == id.v) {
+            return lsn_le(end, path->v[i].until);
+        }
+    }
+    return false;
 }
 
 /* ---- verifying ---- */

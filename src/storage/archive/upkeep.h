@@ -12,6 +12,7 @@ typedef struct ArchivedHistory {
     HistoryId id, parent; /* the parent is 0 if there is none */
     Lsn fork;
     int64_t fork_us;
+    bool is_copy; /* a copy of the data directory has begun it, and no recovery */
     uint64_t n_files;
     Lsn start, end;      /* of its log */
     int64_t complete_us; /* 0 = not known */
@@ -22,6 +23,23 @@ typedef VEC(ArchivedHistory) ArchivedHistories;
 STATUS archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories);
 /* Describes one history of the archive. Fails if the archive lacks it. */
 STATUS archive_describe_history(Ctx *cx, Vfs *archive, HistoryId id, ArchivedHistory *out_history);
+/*
+ * Describes the histories that may have succeeded that of a backup: those of the same data directory that have WAL,
+ * and that descend from the backup or began after it. If there are any, the backup's own history comes first.
+ */
+STATUS archive_describe_successors(Ctx *cx, Vfs *archive, const BackupLabel *label, ArchivedHistories *io_histories);
+
+/* The ancestors of a history and the history itself, each with the LSN up to which its WAL is part of that history. */
+typedef struct HistoryStep {
+    HistoryId id;
+    Lsn until;
+} HistoryStep;
+typedef VEC(HistoryStep) HistoryPath;
+
+/* Appends the path of a history to *io_path. Fails if the archive lacks the history. */
+STATUS archive_read_path(Ctx *cx, Vfs *archive, HistoryId id, HistoryPath *io_path);
+/* Returns whether the WAL of history `id` up to `end` is part of the path. */
+bool history_path_has(const HistoryPath *path, HistoryId id, Lsn end);
 
 /*
  * Reads all files of a history. Fails with XX001, naming the file, if one is damaged, or if log is missing after its
