@@ -255,6 +255,21 @@ def all_definitions_of_shared_objects_work_outside_home():
     assert in_each_group("SELECT count(*), to_regrole('u') FROM pg_tablespace") == {(("2", None),)}
 
 
+def the_limits_of_createrole_hold_in_all_groups():
+    with session("b") as c:
+        c.query("ALTER DATABASE a SET postgres_version = 18")
+        c.query("CREATE ROLE maker CREATEROLE; GRANT CREATE ON DATABASE a TO maker")
+        c.query("ALTER DATABASE a RESET ALL")
+        c.query("SET ROLE maker; SET createrole_self_grant = 'set, inherit'")
+        c.query("CREATE ROLE made CREATEROLE; DROP OWNED BY made, maker")
+        fails(c, "GRANT c_owner TO maker", "42501")
+        assert in_each_group("""SELECT admin_option, rolconfig, has_database_privilege('maker', 'a', 'CREATE')
+            FROM pg_auth_members, pg_roles r WHERE r.oid = roleid AND rolname = 'made'""") == {
+                (("t", "{rustdb.createrole_limits=on}", "t"),)}
+        c.query("DROP ROLE made")
+        c.query("RESET ROLE; DROP OWNED BY maker; DROP ROLE maker")
+
+
 def sessions_follow_the_leader_of_their_group():
     old = node_of(cluster, "a")
     entry = next(node for node in cluster.followers() if node is not old)
@@ -314,6 +329,7 @@ with spread_cluster(PROGRAM, "--set", "max_prepared_transactions=2") as cluster:
             a_role_that_appears_during_a_statement_stays_in_all_groups,
             what_a_role_gets_while_it_is_dispossessed_is_the_same_in_all_groups,
             databases_are_copied_renamed_and_dropped_from_any_group,
-            all_definitions_of_shared_objects_work_outside_home, sessions_follow_the_leader_of_their_group,
+            all_definitions_of_shared_objects_work_outside_home, the_limits_of_createrole_hold_in_all_groups,
+            sessions_follow_the_leader_of_their_group,
             the_setting_turns_the_databases_of_home_into_common_ones_and_back,
             a_busy_replica_gets_more_of_its_nodes_memory)

@@ -444,6 +444,15 @@ def check_refuses_partitions_by_the_hash_of_an_enum():
     x = Move("create type e as enum ('a'); create table t (k e) partition by hash (k)")
     events = x.run("check", ok=False)
     assert list(findings(events)) == ["PARTITION KEY of public.t"]
+
+
+def createrole_keeps_the_limits_of_the_source():
+    x = Move("create table t (id int primary key); create role maker createrole")
+    x.run("start")
+    x.run("status")
+    marks = value(x.here(), "select rolconfig from pg_roles where rolname = 'maker'")
+    assert VERSION < 16 or marks == "{rustdb.createrole_limits=on}", marks
+    x.run("finish")
     x.there.query("drop role maker")
 
 
@@ -648,6 +657,7 @@ with ours:
             a_passphrase_is_no_argument_of_pg_dump, a_dropped_role_and_a_new_member_are_differences,
             jobs_are_compared_and_active_on_one_side, rows_are_loaded_under_the_databases_settings,
             settings_and_grantors_arrive_or_are_named, check_refuses_partitions_by_the_hash_of_an_enum,
+            createrole_keeps_the_limits_of_the_source,
             new_tables_are_followed_and_one_is_copied_again, the_way_back_is_verified_and_taken,
             a_backlog_is_not_dropped_in_silence, money_with_other_decimals_is_refused,
             a_record_of_an_earlier_release_is_finished, no_commit_counts_on_the_target, check_loads_every_row,
