@@ -24,6 +24,7 @@ typedef struct AuditOptions {
     /* Returns the time before which records are really that old, whatever the clock has done. NULL trusts the clock. */
     int64_t (*cutoff_us)(void *arg, int64_t age_us);
     void *arg;
+    int64_t period_us;   /* of the limit on the records of logins; 0 = an hour */
 } AuditOptions;
 
 /* Creates the writer without touching a file. The log is opened, and repaired after a crash, when it is first used. */
@@ -50,6 +51,13 @@ typedef enum AuditShare {
  */
 STATUS audit_append(AuditLog *log, const AuditRecord *record, AuditShare share, Error *err, uint64_t *out_seq);
 /*
+ * Logins and refused clients each get AUDIT_SINGLES_PER_PERIOD records in a period. Beyond that, each client gets
+ * AUDIT_SINGLES_PER_CLIENT more, and one record at the end of the period that counts its others (logins.c).
+ */
+enum { AUDIT_SINGLES_PER_PERIOD = 600, AUDIT_SINGLES_PER_CLIENT = 3, AUDIT_CLIENTS_PER_PERIOD = 200 };
+/* Writes the record of a successful login as audit_append does, or only counts it. *out_seq is 0 in that case. */
+STATUS audit_append_login(AuditLog *log, const AuditRecord *record, AuditShare share, Error *err, uint64_t *out_seq);
+/*
  * Refusals are rate-limited by kind. Beyond AUDIT_REFUSALS_PER_SECOND they are only counted, and one record follows
  * when the second is over. A failure is reported to the server's log alone: the client is refused in any case.
  */
@@ -69,7 +77,7 @@ STATUS audit_sync(AuditLog *log, uint64_t seq, Error *err);
 STATUS audit_head(AuditLog *log, Error *err, AuditHead *out_head);
 
 /*
- * Performs the periodic work that is due: writes the counted refusals, refills the reserved disk space, removes files
+ * Performs the periodic work that is due: writes the counted refusals and logins, refills the reserved disk space, removes files
  * beyond the retention, syncs, and writes the head to the server's log.
  */
 void audit_upkeep(AuditLog *log);

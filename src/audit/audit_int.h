@@ -6,6 +6,7 @@
 
 #include "audit/audit.h"
 #include "audit/reader.h"
+#include "base/map.h"
 #include "base/try.h"
 #include "os/thread.h"
 
@@ -53,7 +54,7 @@ STATUS audit_file_cut(const AuditOptions *o, File *file, uint64_t offset, uint64
 /* Writes the range again, which a failed sync has left in an unknown state. */
 STATUS audit_file_rewrite(File *file, uint64_t from, uint64_t to, Error *err);
 
-/* ---- the writer (log.c, refusals.c, reserve.c, upkeep.c) ---- */
+/* ---- the writer (log.c, logins.c, refusals.c, reserve.c, upkeep.c) ---- */
 
 typedef struct RefusalName {
     char text[AUDIT_NAME_BYTES];
@@ -69,6 +70,14 @@ typedef struct Refusals {
     AuditClass cls;
     RefusalName role, address, protocol, database, sqlstate;
 } Refusals;
+
+/* The successful logins, or the refused clients, of the current period. */
+typedef struct Logins {
+    const char *noun;       /* in the record of a count */
+    int64_t period_ends_us; /* monotonic */
+    uint32_t written;       /* records, up to AUDIT_SINGLES_PER_PERIOD */
+    U64Map clients;         /* the hash of a client -> ClientCount */
+} Logins;
 
 struct AuditLog {
     AuditOptions options;
@@ -93,6 +102,7 @@ struct AuditLog {
     uint64_t reserve_bytes; /* when it was whole last; 0 = not since the start */
 
     Refusals refusals[AUDIT_REFUSAL_KINDS];
+    Logins logins, refused_clients;
     int64_t retention_us;
     bool upkeep_sleeps, stopping;
 
@@ -118,6 +128,15 @@ void audit_wake_upkeep_locked(AuditLog *log);
  * Writes the records of the seconds that are over, or with `all` of the current one too. True: some are still counted.
  */
 bool audit_flush_refusals_locked(AuditLog *log, bool all);
+/* Sets up the counts of logins and of refused clients. */
+void audit_logins_init(AuditLog *log);
+/* Begins a new period if one is due. Returns whether the period has room for another record, and takes that room. */
+bool audit_logins_admit_locked(AuditLog *log, Logins *l);
+/* Records or counts, by its client, an event that audit_logins_admit_locked has not admitted. *out_seq 0: it was counted. */
+STATUS audit_logins_limit_locked(AuditLog *log, Logins *l, const AuditRecord *record, AuditShare share, Error *err,
+                                 uint64_t *out_seq);
+/* Writes the counts of the periods that are over, or with `all` of the current ones too, and frees them. */
+void audit_flush_logins_locked(AuditLog *log, bool all);
 /* Allocates the reserve, unless it is whole or the disk is nearly full. */
 void audit_reserve_fill_locked(AuditLog *log);
 /* Gives a part of the reserve back to the file system. False: nothing is left of that share. */

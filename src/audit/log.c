@@ -19,6 +19,7 @@ Status audit_log_new(const AuditOptions *options, Error *err, AuditLog **out_log
     }
     log->options = *options;
     log->options.file_bytes = options->file_bytes != 0 ? options->file_bytes : DEFAULT_FILE_BYTES;
+    audit_logins_init(log);
     mutex_init(&log->mutex, RANK_TASK);
     cond_init(&log->synced);
     cond_init(&log->work);

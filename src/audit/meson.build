@@ -3,6 +3,7 @@ audit_sources = files(
   'files.c',
   'hash.c',
   'log.c',
+  'logins.c',
   'reader.c',
   'record.c',
   'refusals.c',

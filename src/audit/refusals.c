@@ -2,7 +2,8 @@
  * audit/refusals.c: bounds what refused clients can write to the log.
  *
  * A second begins with a refusal. Its first AUDIT_REFUSALS_PER_SECOND get a record each, and the others one together.
- * While a flood lasts, each further second has only that one record.
+ * While a flood lasts, each further second has only that one record. Refused clients are also bounded over a whole
+ * period (logins.c).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -78,8 +79,15 @@ void audit_append_refusal(AuditLog *log, AuditRefusalKind kind, const AuditRecor
         r->written = 0;
     }
     const bool has_room = r->written < AUDIT_REFUSALS_PER_SECOND;
-    r->written += has_room;
-    if (!has_room || audit_append_locked(log, record, AUDIT_SHARE_NONE, NULL, &seq) != ST_OK) {
+    const bool makes_record = has_room || r->counted == 0;
+    bool is_taken = false;
+    if (kind == AUDIT_REFUSED_CLIENT && makes_record && !audit_logins_admit_locked(log, &log->refused_clients)) {
+        is_taken = audit_logins_limit_locked(log, &log->refused_clients, record, AUDIT_SHARE_NONE, NULL, &seq) == ST_OK;
+    } else if (has_room) {
+        r->written++;
+        is_taken = audit_append_locked(log, record, AUDIT_SHARE_NONE, NULL, &seq) == ST_OK;
+    }
+    if (!is_taken) {
         count(r, record);
         audit_wake_upkeep_locked(log);
     }

@@ -146,6 +146,7 @@ void audit_upkeep(AuditLog *log)
     leave_removed_file_locked(log);
     audit_reserve_fill_locked(log);
     (void)audit_flush_refusals_locked(log, false);
+    audit_flush_logins_locked(log, false);
     mutex_unlock(&log->mutex);
     if (is_open) {
         prune(log, retention_us);
@@ -226,6 +227,7 @@ void audit_upkeep_stop(AuditLog *log)
     log->stopping = true;
     cond_signal(&log->work);
     (void)audit_flush_refusals_locked(log, true);
+    audit_flush_logins_locked(log, true);
     const bool is_open = log->is_open;
     mutex_unlock(&log->mutex);
     if (log->thread != NULL) {

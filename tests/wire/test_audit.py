@@ -154,6 +154,21 @@ def a_token_over_http_has_one_login_for_each_database():
     assert (got.count(("login",)), got.count(("ddl",))) == (3 + 3, 12), got
 
 
+def a_flood_of_logins_is_counted_and_hides_nobody():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query("create role app login; create role rare login")
+        for _ in range(700):
+            s.connect("app").close()
+        s.connect("rare").close()
+        c.query("drop role rare")
+        assert [(r["class"], r["role"]) for r in records(s)[-2:]] == [("login", "rare"), ("role", "postgres")]
+        s.stop()
+        of_app = [r["statement"] for r in records(s) if r["role"] == "app"]
+        assert len(of_app) <= 604 and of_app[-1] == f"{700 - of_app.count(None)} more logins", of_app[-1]
+        subprocess.run([PROGRAM, "audit", "verify", s.data], check=True, capture_output=True)
+
+
 def the_firewall_tokens_and_settings_are_recorded():
     c = shared.connect()
     configure(shared, c, firewall_deny="127.0.0.1")
@@ -437,7 +452,7 @@ def the_manual_is_right():
 
 with server.Server(PROGRAM, "--set", "max_prepared_transactions=2") as shared:
     tap.run(the_default_classes_leave_out_rows, every_class_on_every_protocol,
-            a_token_over_http_has_one_login_for_each_database,
+            a_token_over_http_has_one_login_for_each_database, a_flood_of_logins_is_counted_and_hides_nobody,
             refused_logins_are_recorded_and_pooled_ones_once, the_firewall_tokens_and_settings_are_recorded,
             nested_statements_are_classified, failures_and_rollbacks_are_recognisable,
             values_and_passwords_stay_out, a_body_in_another_language_stays_out, names_stay_text,

@@ -129,8 +129,9 @@ Status engine_audit_event(Engine *e, const AuditClient *client, bool superuser, 
     record.object = object;
     record.statement = str_from(event);
     record.sqlstate = STR_LIT("00000");
+    const AuditShare share = superuser ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF;
     Status st =
-        audit_append(e->audit, &record, superuser ? AUDIT_SHARE_ALL : AUDIT_SHARE_HALF, exempt ? NULL : err, &seq);
+        (cls == AUDIT_LOGIN ? audit_append_login : audit_append)(e->audit, &record, share, exempt ? NULL : err, &seq);
     if (st == ST_OK && (AUDIT_BIT(cls) & AUDIT_DURABLE) != 0) {
         st = audit_sync(e->audit, seq, exempt ? NULL : err);
     }

@@ -62,11 +62,18 @@ static AuditRecord record_in_transaction(const Session *s, AuditClasses classes,
     return record;
 }
 
+/* *out_seq is 0 for a login that the log has only counted. */
+static Status put(Session *s, const AuditRecord *record, Error *err, uint64_t *out_seq)
+{
+    return (record->cls == AUDIT_LOGIN ? audit_append_login : audit_append)(s->engine->audit, record, share_of(s), err,
+                                                                            out_seq);
+}
+
 /* Appends a record, and writes it to the server log instead if that fails. Returns its sequence number, or 0. */
 static uint64_t append_or_log(Session *s, const AuditRecord *record)
 {
     uint64_t seq = 0;
-    if (audit_append(s->engine->audit, record, share_of(s), NULL, &seq) != ST_OK) {
+    if (put(s, record, NULL, &seq) != ST_OK) {
         const Str text = record->statement;
         log_line(session_log(s), LOG_WARNING, "not in the audit log: %s %.*s %.*s", audit_class_name(record->cls),
                  (int)record->sqlstate.len, record->sqlstate.p, (int)utf8_clip(text.p, text.len, QUERY_TEXT_BYTES),
@@ -79,7 +86,7 @@ static uint64_t append_or_log(Session *s, const AuditRecord *record)
 static Status append(Session *s, const AuditRecord *record, uint64_t *out_seq)
 {
     if (!may_go_unrecorded(s)) {
-        return audit_append(s->engine->audit, record, share_of(s), &s->error, out_seq);
+        return put(s, record, &s->error, out_seq);
     }
     *out_seq = append_or_log(s, record);
     return ST_OK;

@@ -5,11 +5,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
 
-#include "audit/audit.h"
+#include "audit/audit_int.h"
 #include "audit/reader.h"
 #include "os/sim/simdisk.h"
 #include "os/thread.h"
@@ -255,6 +256,96 @@ static void a_flood_of_refusals_is_counted(void **state)
     end(&f);
 }
 
+typedef struct Totals {
+    uint64_t records, events;
+} Totals;
+
+/* Counts the records of a role, or all if `role` is empty, and the events that they stand for. */
+static Totals totals_of(Fixture *f, Str role)
+{
+    Arena arena;
+    AuditReader *reader;
+    AuditLine line;
+    AuditRecord r;
+    Totals totals = {0};
+    arena_init(&arena, &f->budget, 1024);
+    OK(audit_reader_new(f->vfs, &arena, NULL, &reader));
+    while (audit_reader_next(reader, NULL, &line) == ST_OK) {
+        assert_true(audit_reader_parse(reader, &line, &r));
+        if (role.len == 0 || str_eq(r.role, role)) {
+            totals.records++;
+            totals.events += r.statement.len > 0 ? strtoull(r.statement.p, NULL, 10) : 1;
+        }
+    }
+    arena_done(&arena);
+    return totals;
+}
+
+static void logins_from_ever_new_addresses_are_bounded(void **state)
+{
+    enum { FLOOD = 5000 };
+    Fixture f;
+    uint64_t seq;
+    char address[16];
+    (void)state;
+    begin(&f, 0);
+    for (unsigned i = 0; i < FLOOD; i++) {
+        (void)snprintf(address, sizeof address, "10.0.%u.%u", i / 256, i % 256);
+        const AuditRecord login = {.role = STR_LIT("app"), .address = str_from(address)};
+        OK(audit_append_login(f.log, &login, AUDIT_SHARE_HALF, NULL, &seq));
+    }
+    OK(audit_append_login(f.log, &(AuditRecord){.role = STR_LIT("rare")}, AUDIT_SHARE_HALF, NULL, &seq));
+    assert_int_equal(totals_of(&f, STR_LIT("rare")).records, 1);
+    close_log(&f);
+    open_log(&f, 0);
+    const Totals app = totals_of(&f, STR_LIT("app"));
+    assert_int_equal(app.events, FLOOD);
+    assert_int_equal(app.records, AUDIT_SINGLES_PER_PERIOD + AUDIT_CLIENTS_PER_PERIOD + AUDIT_SINGLES_PER_CLIENT + 1);
+    (void)verified(&f, NULL);
+    end(&f);
+}
+
+static void the_end_of_a_period_writes_its_counts(void **state)
+{
+    enum { FLOOD = 2000 };
+    Fixture f;
+    uint64_t seq;
+    (void)state;
+    begin(&f, 0);
+    audit_log_free(f.log);
+    OK(audit_log_new(&(AuditOptions){.vfs = f.vfs, .budget = &f.budget, .period_us = 300000}, NULL, &f.log));
+    for (unsigned i = 0; i < FLOOD; i++) {
+        OK(audit_append_login(f.log, &(AuditRecord){.role = STR_LIT("app")}, AUDIT_SHARE_HALF, NULL, &seq));
+    }
+    os_sleep_us(300000);
+    audit_upkeep(f.log);
+    assert_int_equal(totals_of(&f, (Str){0}).events, FLOOD);
+    OK(audit_append_login(f.log, &(AuditRecord){.role = STR_LIT("app")}, AUDIT_SHARE_HALF, NULL, &seq));
+    assert_true(seq != 0);
+    end(&f);
+}
+
+/* Each round stays within the limit of a second, which the test ends itself. */
+static void a_steady_stream_of_refused_clients_is_bounded(void **state)
+{
+    enum { ROUNDS = 50 };
+    Fixture f;
+    (void)state;
+    begin(&f, 0);
+    for (unsigned i = 0; i < ROUNDS * AUDIT_REFUSALS_PER_SECOND; i++) {
+        if (i % AUDIT_REFUSALS_PER_SECOND == 0) {
+            f.log->refusals[AUDIT_REFUSED_CLIENT].second_ends_us = 0;
+        }
+        audit_append_refusal(f.log, AUDIT_REFUSED_CLIENT, &(AuditRecord){.role = STR_LIT("app")});
+    }
+    close_log(&f);
+    open_log(&f, 0);
+    const Totals all = totals_of(&f, (Str){0});
+    assert_int_equal(all.events, ROUNDS * AUDIT_REFUSALS_PER_SECOND);
+    assert_int_equal(all.records, AUDIT_SINGLES_PER_PERIOD + AUDIT_SINGLES_PER_CLIENT + 1);
+    end(&f);
+}
+
 static uint64_t appends_until_failure(Fixture *f, AuditShare share)
 {
     static char text[AUDIT_STATEMENT_BYTES];
@@ -342,6 +433,9 @@ int main(void)
         cmocka_unit_test(threads_share_syncs_and_change_files),
         cmocka_unit_test(a_power_cut_at_every_io_of_pruning),
         cmocka_unit_test(a_flood_of_refusals_is_counted),
+        cmocka_unit_test(logins_from_ever_new_addresses_are_bounded),
+        cmocka_unit_test(the_end_of_a_period_writes_its_counts),
+        cmocka_unit_test(a_steady_stream_of_refused_clients_is_bounded),
         cmocka_unit_test(the_reserve_grows_with_the_data),
         cmocka_unit_test(a_start_on_a_full_disk_shares_the_reserve_that_it_finds),
         cmocka_unit_test(the_reserve_is_shared_and_refilled),
