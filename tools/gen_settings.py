@@ -283,6 +283,8 @@ OWN = [
     ('event_triggers', 'bool', 'superuser', '', CLIENT, 'Lets event triggers fire.', 'on', 0, 0, None),
     ('createrole_self_grant', 'string', 'user', '', CLIENT,
      'Lists the options, of set and inherit, with which a role with limited CREATEROLE joins the roles that it creates.', '', 0, 0, None),
+    ('slot_row_security', 'bool', 'user', '', CLIENT,
+     'Lets row-level security filter the changes of a replication slot; otherwise a hidden row is an error.', 'off', 0, 0, None),
     ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Ends a session whose transaction lasts this long; 0 is never.', '0', 0, 2147483647, None),
 ]
 OF_LATER_MINORS = [  # PostgreSQL 15's that the installed minor release may lack

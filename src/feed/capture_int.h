@@ -63,6 +63,8 @@ struct FeedCapture {
 /* Returns the session's cached capture information on a table, rebuilding it if it is outdated. With `always` it has a
  * description even if the table is not captured. */
 STATUS captured_table(FeedCapture *c, const CatRelation *rel, bool always, const CapturedTable **out_table);
+/* Returns the same for a table that is about to be dropped, with its privileges in the description (dropped.h). */
+STATUS captured_table_with_grants(FeedCapture *c, const CatRelation *rel, const CapturedTable **out_table);
 /* Frees the outdated entries, and all others too if `all` is set or the cache has grown too large. */
 void captured_tables_release(FeedCapture *c, bool all);
 

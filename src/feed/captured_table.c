@@ -90,7 +90,8 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
 }
 
 /* *out is the caller's, also after a failure. */
-static Status look_up(FeedCapture *c, const CatRelation *rel, bool always, StrBuf *bytes, CapturedTable **out)
+static Status look_up(FeedCapture *c, const CatRelation *rel, bool always, Str grants, StrBuf *bytes,
+                      CapturedTable **out)
 {
     const CaptureEnv *env = &c->env;
     const Described *d = NULL;
@@ -99,13 +100,13 @@ static Status look_up(FeedCapture *c, const CatRelation *rel, bool always, StrBu
     if (!always && !reasons.history && !reasons.named && !reasons.database) {
         return table_new(c, rel, NULL, &reasons, out);
     }
-    TRY(description_encode(env->cx, env->feed, env->view, rel, bytes));
+    TRY(description_encode(env->cx, env->feed, env->view, rel, grants, bytes));
     TRY(description_decode(env->cx, env->cx->arena, 0, strbuf_str(bytes), &d));
     TRY(table_new(c, rel, &d->table, &reasons, out));
     return description_hold(env->cx, env->feed, strbuf_str(bytes), &(*out)->description);
 }
 
-static Status make(FeedCapture *c, const CatRelation *rel, bool always, CapturedTable **out)
+static Status make(FeedCapture *c, const CatRelation *rel, bool always, Str grants, CapturedTable **out)
 {
     Ctx *cx = c->env.cx;
     Arena *outer = cx->arena;
@@ -114,7 +115,7 @@ static Status make(FeedCapture *c, const CatRelation *rel, bool always, Captured
     StrBuf bytes;
     strbuf_init(&bytes, cx->budget);
     cx->arena = &c->scratch;
-    const Status st = look_up(c, rel, always, &bytes, &t);
+    const Status st = look_up(c, rel, always, grants, &bytes, &t);
     cx->arena = outer;
     arena_rewind(&c->scratch, mark);
     strbuf_done(&bytes);
@@ -147,7 +148,7 @@ Status captured_table(FeedCapture *c, const CatRelation *rel, bool always, const
         *out_table = old;
         return ST_OK;
     }
-    TRY(make(c, rel, always, &t));
+    TRY(make(c, rel, always, (Str){0}, &t));
     ASSERT(t != NULL);
     t->version = rel->version;
     t->serial = serial;
@@ -155,6 +156,20 @@ Status captured_table(FeedCapture *c, const CatRelation *rel, bool always, const
     t->generation = c->generation;
     const bool is_remembered = !always && u64map_put(&c->tables, rel->oid, (uintptr_t)t);
     set_aside(c, is_remembered ? old : t);
+    *out_table = t;
+    return ST_OK;
+}
+
+Status captured_table_with_grants(FeedCapture *c, const CatRelation *rel, const CapturedTable **out_table)
+{
+    CapturedTable *t = NULL;
+    StrBuf grants;
+    strbuf_init(&grants, c->env.cx->budget);
+    Status st = dropped_encode_grants(c->env.cx, c->env.feed, c->env.view, rel, &grants);
+    st = st == ST_OK ? make(c, rel, true, strbuf_str(&grants), &t) : st;
+    strbuf_done(&grants);
+    TRY(st);
+    set_aside(c, t);
     *out_table = t;
     return ST_OK;
 }

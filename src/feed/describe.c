@@ -1,12 +1,64 @@
 /*
  * feed/describe.c: a table's description as bytes, and back.
  */
+#include "base/rng.h"
 #include "catalog/partition/partition.h"
 #include "feed/feed_int.h"
+#include "os/thread.h"
 
 enum { COLUMN_IN_KEY = 1, COLUMN_IN_IDENTITY = 2, COLUMN_GENERATED = 4, COLUMN_HAS_TEXT = 8, COLUMN_NOT_NULL = 16 };
+/* A column's flags share one number with these fields, which earlier releases ignore. */
+enum { COLUMN_TOP_ATTNUM_SHIFT = 8, COLUMN_DROPPED_FIELDS_SHIFT = 24 };
 /* A table's flags and its owner share one number. Earlier releases ignore all but its two lowest bits. */
-enum { TABLE_HAS_KEY = 1, TABLE_IS_PERMANENT = 2, TABLE_HAS_ROW_SECURITY = 4, TABLE_OWNER_SHIFT = 8 };
+enum { TABLE_HAS_KEY = 1, TABLE_IS_PERMANENT = 2, TABLE_HAS_ROW_SECURITY = 4, TABLE_HAS_GRANTS = 8 };
+enum { TABLE_OWNER_SHIFT = 8 };
+
+/* ---- columns ---- */
+
+const CatColumn *column_named(const CatRelation *rel, const char *name, int16_t attnum)
+{
+    for (unsigned step = 0; step < rel->n_columns; step++) {
+        const CatColumn *c = &rel->columns[((unsigned)attnum - 1 + step) % rel->n_columns];
+        if (!c->dropped && strcmp(c->name, name) == 0) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
+static Status hash_attributes(Ctx *cx, CatView *v, const CatRelation *composite, uint32_t *io_hash)
+{
+    for (const CatColumn *c = composite->columns; c < composite->columns + composite->n_columns; c++) {
+        uint32_t inner = 1;
+        TRY(c->dropped ? ST_OK : description_hash_dropped_fields(cx, v, &c->value_type, &inner));
+        if (inner != 0) {
+            *io_hash = (uint32_t)mix64(mix64((uint64_t)*io_hash << 32 | inner) + (uint16_t)c->attnum) | 2;
+        }
+    }
+    return ST_OK;
+}
+
+Status description_hash_dropped_fields(Ctx *cx, CatView *v, const ValueType *type, uint32_t *out_hash)
+{
+    CatObject o = {0};
+    CatRelation *composite = NULL;
+    *out_hash = 0;
+    if (!type_is_composite_or_array(type)) {
+        return ST_OK;
+    }
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_poll(cx) : err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    TRY(catalog_object(cx, v, CAT_TYPE, type->domain, &o));
+    TRY(o.element != 0 ? catalog_object(cx, v, CAT_TYPE, o.element, &o) : ST_OK);
+    if (o.kind == 'd') {
+        ValueType base;
+        TRY(catalog_domain_base(cx, v, o.oid, &base));
+        return description_hash_dropped_fields(cx, v, &base, out_hash);
+    }
+    Status st = o.relation != 0 ? catalog_relation(cx, v, o.relation, &composite) : ST_UNDEFINED_TABLE;
+    st = st == ST_OK ? hash_attributes(cx, v, composite, out_hash) : st == ST_UNDEFINED_TABLE ? ST_OK : st;
+    catalog_release(composite);
+    return st;
+}
 
 /* ---- encoding ---- */
 
@@ -17,6 +69,8 @@ typedef struct Encoding {
     StrBuf *out;
     char identity;
     const CatIndex *key, *identity_index; /* NULL = none */
+    Str grants;
+    CatRelation *top; /* a reference to the last of its ancestors; NULL = none */
 } Encoding;
 
 static Status find_keys(Encoding *e)
@@ -87,10 +141,15 @@ static Status put_column(const Encoding *e, const CatColumn *c)
     const ValueType *t = &c->value_type;
     const bool in_identity = e->identity == 'f' || index_has(e->identity_index, c->attnum);
     const bool has_text = t->oid >= OID_FIRST_NORMAL || type_holds_records(t->oid);
+    const CatColumn *in_top = e->top != NULL ? column_named(e->top, c->name, c->attnum) : NULL;
+    uint32_t dropped_fields = 0;
+    TRY(description_hash_dropped_fields(e->cx, e->view, t, &dropped_fields));
     const uint64_t numbers[] = {
         (index_has(e->key, c->attnum) ? COLUMN_IN_KEY : 0u) | (in_identity ? COLUMN_IN_IDENTITY : 0u) |
             (c->generated != '\0' ? COLUMN_GENERATED : 0u) | (has_text ? COLUMN_HAS_TEXT : 0u) |
-            (c->not_null ? COLUMN_NOT_NULL : 0u),
+            (c->not_null ? COLUMN_NOT_NULL : 0u) |
+            (uint64_t)(in_top != NULL ? in_top->attnum : 0) << COLUMN_TOP_ATTNUM_SHIFT |
+            (uint64_t)dropped_fields << COLUMN_DROPPED_FIELDS_SHIFT,
         (uint16_t)c->attnum,
         c->type,
         (uint32_t)c->typmod,
@@ -108,7 +167,7 @@ static Status put_column(const Encoding *e, const CatColumn *c)
     return put_type_names(e, c);
 }
 
-static Status put_head(const Encoding *e)
+static Status put_head(Encoding *e)
 {
     const CatRelation *rel = e->rel;
     CatObject schema;
@@ -121,30 +180,44 @@ static Status put_head(const Encoding *e)
     strbuf_putc(e->out, rel->partitioning != NULL ? 'p' : rel->kind);
     strbuf_putc(e->out, e->identity);
     const unsigned flags = (e->key != NULL ? TABLE_HAS_KEY : 0u) | (is_permanent_table(rel) ? TABLE_IS_PERMANENT : 0u) |
-                           (rel->row_security ? TABLE_HAS_ROW_SECURITY : 0u);
+                           (rel->row_security ? TABLE_HAS_ROW_SECURITY : 0u) |
+                           (e->grants.len > 0 ? TABLE_HAS_GRANTS : 0u);
     put_number(e->out, (uint64_t)rel->owner << TABLE_OWNER_SHIFT | flags);
+    if (e->grants.len > 0) {
+        put_bytes(e->out, e->grants);
+    }
     put_name(e->out, schema.oid != 0 ? schema.name : "");
     put_name(e->out, rel->name);
     put_number(e->out, n);
     for (uint32_t i = 0; i < n; i++) {
         put_number(e->out, ancestors[i]);
     }
-    return ST_OK;
+    const Status st = n > 0 ? catalog_relation(e->cx, e->view, ancestors[n - 1], &e->top) : ST_OK;
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
 }
 
-Status description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out)
+static Status put_table(Encoding *e)
 {
-    Encoding e = {.cx = cx, .view = v, .rel = rel, .out = out};
+    const CatRelation *rel = e->rel;
     unsigned n_columns = 0;
-    TRY(find_keys(&e));
-    TRY(put_head(&e));
+    TRY(find_keys(e));
+    TRY(put_head(e));
     for (unsigned i = 0; i < rel->n_columns; i++) {
         n_columns += !rel->columns[i].dropped;
     }
-    put_number(out, n_columns);
+    put_number(e->out, n_columns);
     for (unsigned i = 0; i < rel->n_columns; i++) {
-        TRY(rel->columns[i].dropped ? ST_OK : put_column(&e, &rel->columns[i]));
+        TRY(rel->columns[i].dropped ? ST_OK : put_column(e, &rel->columns[i]));
     }
+    return ST_OK;
+}
+
+Status description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, Str grants, StrBuf *out)
+{
+    Encoding e = {.cx = cx, .view = v, .rel = rel, .out = out, .grants = grants};
+    const Status st = put_table(&e);
+    catalog_release(e.top);
+    TRY(st);
     TRY(f->describe != NULL && is_permanent_table(rel) ? f->describe(cx, v, rel, out) : ST_OK);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }
@@ -159,6 +232,8 @@ static void take_column(Input *in, FeedColumn *c)
     c->generated = (flags & COLUMN_GENERATED) != 0;
     c->not_null = (flags & COLUMN_NOT_NULL) != 0;
     c->has_text = (flags & COLUMN_HAS_TEXT) != 0;
+    c->top_attnum = (int16_t)(flags >> COLUMN_TOP_ATTNUM_SHIFT);
+    c->dropped_fields = (uint32_t)(flags >> COLUMN_DROPPED_FIELDS_SHIFT);
     c->attnum = (int16_t)take_number(in);
     c->type = (Oid)take_number(in);
     c->typmod = (int32_t)take_number(in);
@@ -207,6 +282,7 @@ static void take_head(Input *in, Described *d)
     t->has_row_security = (flags & TABLE_HAS_ROW_SECURITY) != 0;
     t->owner = (Oid)(flags >> TABLE_OWNER_SHIFT);
     d->is_permanent = (flags & TABLE_IS_PERMANENT) != 0;
+    d->grants = (flags & TABLE_HAS_GRANTS) != 0 ? take_bytes(in) : (Str){0};
 }
 
 bool description_has_same_schema(Str a, Str b)

@@ -15,6 +15,7 @@
  *   feed/reader.h           transactions and their changes after a position; the changes of one transaction
  *   feed/consumer.h         slots, projections and live queries, which start capture and hold events; waking up
  *   feed/format.h           a changed row as text, as jsonb, or in a table's present columns
+ *   feed/dropped.h          the privileges that a table had when it was dropped
  *   feed/capture.h          the writing side, for the session
  *   session/feed/feeds.h    engine_feed; logical messages; privileges and row-level security on a change
  *
@@ -44,6 +45,9 @@ typedef struct FeedColumn {
     bool in_identity;     /* part of the replica identity; true of all columns under FULL */
     bool generated, not_null;
     bool has_text; /* the type is a user's (enum, composite, range, arrays of them): FeedRow.texts has its values */
+    /* These two are 0 in a description that an earlier release has written. */
+    int16_t top_attnum;      /* of the same column in the last of FeedTable.ancestors; 0 = it has none */
+    uint32_t dropped_fields; /* a hash of the attributes that its composite types had lost; 0 = none */
 } FeedColumn;
 
 /* Immutable. Two descriptions with the same id are equal; equal descriptions may have different ids. */

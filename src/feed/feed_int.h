@@ -203,6 +203,7 @@ uint64_t commit_table_bits(Ctx *cx, Feed *f, CatView *v, const QueuedCommit *c);
 typedef struct Described {
     FeedTable table;
     bool is_permanent; /* a table that slots see */
+    Str grants;        /* dropped.c; empty unless it describes a table that was being dropped */
 } Described;
 
 /* Returns whether the relation is a user's permanent table, which consumers of the whole database capture. */
@@ -210,12 +211,21 @@ static inline bool is_permanent_table(const CatRelation *rel)
 {
     return rel->kind == 'r' && rel->persistence == 'p' && rel->oid >= OID_FIRST_NORMAL;
 }
-/* Appends the stored form of the table's present description. */
-STATUS description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out);
+/* Appends the stored form of the table's present description. `grants` becomes Described.grants, and may be empty. */
+STATUS description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, Str grants, StrBuf *out);
+/* Computes FeedColumn.dropped_fields for a type as it is now. */
+STATUS description_hash_dropped_fields(Ctx *cx, CatView *v, const ValueType *type, uint32_t *out_hash);
+/* Returns the column of `rel` with this name, or NULL. The search begins at `attnum`, where the column usually is. */
+const CatColumn *column_named(const CatRelation *rel, const char *name, int16_t attnum);
 /* Returns whether two stored descriptions are equal but for the owner and row-level security. */
 bool description_has_same_schema(Str a, Str b);
 /* Decodes a description into `arena`, copying the bytes. Fails with XX001 if they are malformed. */
 STATUS description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out);
+
+/* ---- dropped.c ---- */
+
+/* Appends Described.grants for a table that the view's transaction is about to drop. */
+STATUS dropped_encode_grants(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out);
 
 /* ---- descriptions.c ---- */
 

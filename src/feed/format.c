@@ -290,12 +290,14 @@ static bool same_form(const ValueType *old, const ValueType *now)
  */
 static int16_t attnum_by_name(const FeedTable *table, const CatRelation *own, const CatColumn *c)
 {
-    const unsigned n = own != NULL ? own->n_columns : table->n_columns;
-    for (unsigned step = 0, i = (unsigned)c->attnum - 1; step < n; step++, i++) { /* usually it has the same place */
-        const unsigned at = i % n;
-        if (own != NULL ? !own->columns[at].dropped && strcmp(own->columns[at].name, c->name) == 0
-                        : strcmp(table->columns[at].name, c->name) == 0) {
-            return own != NULL ? own->columns[at].attnum : table->columns[at].attnum;
+    if (own != NULL) {
+        const CatColumn *found = column_named(own, c->name, c->attnum);
+        return found != NULL ? found->attnum : 0;
+    }
+    for (unsigned step = 0; step < table->n_columns; step++) { /* usually it has the same place */
+        const FeedColumn *found = &table->columns[((unsigned)c->attnum - 1 + step) % table->n_columns];
+        if (strcmp(found->name, c->name) == 0) {
+            return found->attnum;
         }
     }
     return 0;
@@ -350,13 +352,30 @@ Status feed_row_known_in(Ctx *cx, CatView *v, const FeedTable *table, const Feed
     return row_in(cx, v, table, row, rel, true, out_values);
 }
 
+/*
+ * A table that has left its ancestor `rel` no longer follows its DDL, so a name may mean another column by now. Returns
+ * whether the description has the ancestor's attnums to use instead.
+ */
+static bool is_matched_by_attnum(const FeedTable *table, const CatRelation *own, const CatRelation *rel)
+{
+    const bool has_left = own == NULL || (own->n_parents == 0 && own->oid != rel->oid);
+    bool has_attnums = false;
+    for (unsigned i = 0; i < table->n_columns && !has_attnums; i++) {
+        has_attnums = table->columns[i].top_attnum != 0;
+    }
+    return has_left && has_attnums && table->n_ancestors > 0 && table->ancestors[table->n_ancestors - 1] == rel->oid;
+}
+
 static void keep_inherited(const FeedTable *table, const FeedRow *row, const CatRelation *own, const CatRelation *rel,
                            HeapValue *out_values)
 {
+    const bool by_attnum = is_matched_by_attnum(table, own, rel);
     for (unsigned i = 0; i < table->n_columns; i++) {
-        out_values[i] = (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
+        const int16_t attnum = table->columns[i].top_attnum;
+        const bool is_kept = by_attnum && attnum > 0 && attnum <= rel->n_columns && !rel->columns[attnum - 1].dropped;
+        out_values[i] = is_kept ? row->values[i] : (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
     }
-    for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
+    for (const CatColumn *c = rel->columns; !by_attnum && c < rel->columns + rel->n_columns; c++) {
         const unsigned column = c->dropped ? table->n_columns : column_of(table, attnum_by_name(table, own, c));
         if (column < table->n_columns) {
             out_values[column] = row->values[column];
@@ -379,5 +398,25 @@ Status feed_row_narrow(Ctx *cx, CatView *v, const FeedTable *table, const CatRel
     keep_inherited(table, io_row, own, rel, values);
     catalog_release(own);
     io_row->values = values;
+    return ST_OK;
+}
+
+Status feed_row_hide_dropped_fields(Ctx *cx, CatView *v, const FeedTable *table, FeedRow *io_row)
+{
+    HeapValue *values = NULL;
+    for (unsigned i = 0; io_row->values != NULL && i < table->n_columns; i++) {
+        const FeedColumn *c = &table->columns[i];
+        uint32_t now = 0;
+        if (!c->has_text || io_row->values[i].state != HEAP_PRESENT) {
+            continue;
+        }
+        TRY(description_hash_dropped_fields(cx, v, &c->value_type, &now));
+        if (now != c->dropped_fields) {
+            values = values != NULL ? values : arena_copy(cx->arena, io_row->values, table->n_columns * sizeof *values);
+            TRY(values != NULL ? ST_OK : ctx_nomem(cx, table->n_columns * sizeof *values));
+            values[i] = (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
+            io_row->values = values;
+        }
+    }
     return ST_OK;
 }

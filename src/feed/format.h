@@ -42,7 +42,10 @@ STATUS feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *r
  * not fail for it. */
 STATUS feed_row_known_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
                          HeapValue *out_values);
-/* Leaves out the values of a child's row for which its ancestor `rel` has no column today. The copy is in cx->arena. */
+/* Leaves out the values for which `rel`, the changed table or an ancestor, has no column today. The copy is in
+ * cx->arena. */
 STATUS feed_row_narrow(Ctx *cx, CatView *v, const FeedTable *table, const CatRelation *rel, FeedRow *io_row);
+/* Leaves out the values whose composite type has lost an attribute since the change. The copy is in cx->arena. */
+STATUS feed_row_hide_dropped_fields(Ctx *cx, CatView *v, const FeedTable *table, FeedRow *io_row);
 
 #endif

@@ -6,6 +6,7 @@ feed_sources = files(
   'demand.c',
   'describe.c',
   'descriptions.c',
+  'dropped.c',
   'format.c',
   'forward.c',
   'history.c',

@@ -7,6 +7,7 @@
 #include "feed/capture_int.h"
 
 #include "base/minmax.h"
+#include "catalog/upgrade/features.h"
 
 enum { STORED_FLAGS = 0xff };
 
@@ -82,7 +83,13 @@ Status feed_capture_schema(FeedCapture *c, const CatRelation *rel, unsigned flag
         c->unsettled.v[i].table = c->unsettled.v[i].table == rel->oid ? 0 : c->unsettled.v[i].table;
     }
     TRY(captured_table(c, rel, false, &t));
-    return t->description != NULL ? capture_event(c, t, FEED_SCHEMA, flags) : ST_OK;
+    if (t->description == NULL) {
+        return ST_OK;
+    }
+    if ((flags & FEED_DROPPED) != 0 && feature_is_active(c->env.view->catalog, FEATURE_DROPPED_TABLE_GRANTS)) {
+        TRY(captured_table_with_grants(c, rel, &t));
+    }
+    return capture_event(c, t, FEED_SCHEMA, flags);
 }
 
 void feed_capture_forget(FeedCapture *c)

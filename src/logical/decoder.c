@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "catalog/objects/publication.h"
 #include "catalog/objects/values.h"
+#include "logical/dropped_access.h"
 #include "logical/feed_access.h"
 #include "logical/plugin.h"
 #include "settings/value.h"
@@ -28,7 +29,9 @@ const OutputPlugin *output_plugin_named(Str name)
 typedef struct TableRights {
     FeedAccess *access;
     Lsn checked_for; /* the position of the last transaction for which they were checked */
-    bool is_dropped, has_warned;
+    bool is_dropped;
+    bool has_no_record;      /* it was dropped without a record of its grants */
+    uint64_t checked_for_id; /* of a dropped table: the description of the last change that was checked */
 } TableRights;
 
 static void forget_rights(Decoder *d)
@@ -60,13 +63,13 @@ static Status rights_on(Decoder *d, Oid table, TableRights **out_rights)
     return ST_OK;
 }
 
-/* Nobody can be given rights on a dropped table, so an error would stop the slot for good. */
+/* Only notes that a table has been dropped: authorize_dropped decides then. */
 static Status check_rights(Decoder *d, Oid table, TableRights *rights)
 {
     Status st = rights->access == NULL ? feed_access_new(d->session, &table, 1, &rights->access) : ST_OK;
     st = st == ST_OK ? feed_access_check(rights->access) : st;
-    rights->checked_for = d->commit->position;
     if (st != ST_UNDEFINED_TABLE) {
+        rights->checked_for = d->commit->position;
         return st;
     }
     err_clear(d->cx->err);
@@ -74,17 +77,17 @@ static Status check_rights(Decoder *d, Oid table, TableRights *rights)
     return ST_OK;
 }
 
-/* The grants and policies of a dropped table are gone, so only what its description tells can allow a change. */
-static Status authorize_dropped(Decoder *d, const FeedTable *changed, TableRights *rights, bool *out_visible)
+static Status authorize_dropped(Decoder *d, Oid table, const FeedTable *changed, TableRights *rights)
 {
-    TRY(feed_access_to_dropped(d->session, changed, out_visible));
-    if (!*out_visible && !rights->has_warned) {
-        rights->has_warned = true;
-        session_notice(
-            d->session, "WARNING", ST_INSUFFICIENT_PRIVILEGE,
-            "The table has been dropped, and with it the privileges and policies by which the role could read it.",
-            "skipping the changes of table \"%s.%s\"", changed->schema, changed->name);
+    const FeedDropped *dropped = NULL;
+    if (rights->checked_for.v == d->commit->position.v && rights->checked_for_id == changed->id) {
+        return ST_OK;
     }
+    TRY(rights->has_no_record ? ST_OK : feed_find_dropped(d->cx, &d->session->view, &d->drops, table, &dropped));
+    rights->has_no_record = dropped == NULL;
+    TRY(dropped_access_check(d->session, table, dropped, changed));
+    rights->checked_for = d->commit->position;
+    rights->checked_for_id = changed->id;
     return ST_OK;
 }
 
@@ -101,11 +104,12 @@ Status decoder_authorize(Decoder *d, Oid table, FeedChange *io_change, bool *out
         TRY(check_rights(d, table, rights));
     }
     if (rights->is_dropped) {
-        return authorize_dropped(d, io_change->table, rights, out_visible);
+        *out_visible = true;
+        return authorize_dropped(d, table, io_change->table, rights);
     }
     FeedChange asked = *io_change;
     asked.named = table;
-    return feed_access_filter(rights->access, &asked, io_change, out_visible);
+    return feed_access_for_slot(rights->access, &asked, io_change, out_visible);
 }
 
 /* ---- for plugins ---- */
@@ -193,6 +197,7 @@ Status decoder_new(Session *s, Slot *slot, const DecoderRequest *request, Decode
     arena_init(&d->arena, &s->budget, ARENA_BYTES);
     strbuf_init(&d->message, &s->budget);
     u64map_init(&d->rights, &s->budget);
+    feed_drops_init(&d->drops, &s->budget);
     const Status st = start(d, request);
     if (st != ST_OK) {
         decoder_free(d);
@@ -222,6 +227,7 @@ void decoder_free(Decoder *d)
     }
     forget_rights(d);
     u64map_done(&d->rights);
+    feed_drops_done(&d->drops);
     strbuf_done(&d->message);
     arena_done(&d->arena);
     mem_free(&d->session->budget, d, sizeof *d);

@@ -15,7 +15,9 @@
 typedef struct GuardedTable {
     Oid oid;
     bool is_secured; /* its policies apply to the role */
-    Source *query;   /* NULL until a row is tested */
+    bool is_owned;   /* the role has the privileges of its owner */
+    bool has_dropped_columns;
+    Source *query; /* NULL until a row is tested */
 } GuardedTable;
 
 struct FeedAccess {
@@ -93,6 +95,11 @@ static Status check_table(Session *s, GuardedTable *t)
     st = st == ST_OK ? require_all_changes(s, rel) : st;
     t->is_secured = false;
     st = st == ST_OK && rel->row_security ? catalog_row_security(&s->cx, &s->view, rel, s->role, &t->is_secured) : st;
+    st = st == ST_OK ? catalog_acts_as_owner(&s->cx, &s->view, s->role, rel->oid, rel->owner, &t->is_owned) : st;
+    t->has_dropped_columns = false;
+    for (unsigned i = 0; i < rel->n_columns; i++) {
+        t->has_dropped_columns |= rel->columns[i].dropped;
+    }
     s->view.role = outer;
     catalog_release(rel);
     source_release(s, t->query);
@@ -126,20 +133,6 @@ Status feed_access_check(FeedAccess *a)
     a->role = s->role;
     a->definitions = definitions;
     a->own_definitions = s->own->reads.own_definitions;
-    return ST_OK;
-}
-
-Status feed_access_to_dropped(Session *s, const FeedTable *table, bool *out_may)
-{
-    const HeapValue no_grants = {.state = HEAP_NULL};
-    const CatSecured object = {.kind = 'r', .oid = table->oid, .owner = table->owner, .acl = &no_grants};
-    CatObject role;
-    AclMode allowed = 0;
-    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
-    if (table->owner != 0 && (role.bypass_rls || !table->has_row_security)) {
-        TRY(catalog_rights(&s->cx, &s->view, &object, s->role, ACL_SELECT, &allowed, NULL));
-    }
-    *out_may = allowed == ACL_SELECT;
     return ST_OK;
 }
 
@@ -240,43 +233,56 @@ static Status check_whole(Session *s, const FeedChange *change)
     return ST_OK;
 }
 
-static Status apply_policies(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
+static GuardedTable *guarded_table(FeedAccess *a, Oid oid)
+{
+    uint64_t number = 0;
+    const bool is_known = u64map_get(&a->numbers, oid, &number);
+    ASSERT(is_known && a->role != 0);
+    return &a->tables[number];
+}
+
+static bool has_rows(const FeedChange *change)
+{
+    return change->old_row.values != NULL || change->new_row.values != NULL;
+}
+
+/* Without `may_filter` the change is visible only if all its rows are. */
+static Status apply_policies(FeedAccess *a, const FeedChange *change, bool may_filter, FeedChange *out_shown,
+                             bool *out_visible)
 {
     Session *s = a->session;
     CatRelation *rel = NULL;
-    uint64_t number = 0;
     bool passes[2] = {false, false};
     *out_shown = *change;
     *out_visible = true;
-    if (change->old_row.values == NULL && change->new_row.values == NULL) {
-        return ST_OK;
-    }
-    const bool is_known = u64map_get(&a->numbers, change->named, &number);
-    ASSERT(is_known && a->role != 0);
-    if (!a->tables[number].is_secured) {
+    GuardedTable *t = has_rows(change) ? guarded_table(a, change->named) : NULL;
+    if (t == NULL || !t->is_secured) {
         return ST_OK;
     }
     TRY(catalog_open_oid(&s->cx, &s->view, change->named, LOCK_ACCESS_SHARE, &rel));
-    const Status st = test_rows(s, &a->tables[number], rel, change, passes);
+    const Status st = test_rows(s, t, rel, change, passes);
     catalog_release(rel);
     out_shown->old_row = passes[0] ? change->old_row : (FeedRow){0};
     out_shown->new_row = passes[1] ? change->new_row : (FeedRow){0};
     if (change->op == FEED_UPDATE && passes[0] != passes[1]) {
         out_shown->op = passes[0] ? FEED_DELETE : FEED_INSERT;
     }
-    *out_visible = st == ST_OK && (passes[0] || passes[1]);
+    *out_visible = st == ST_OK && (passes[0] || passes[1]) && (may_filter || out_shown->op == change->op);
     return *out_visible && !passes[0] ? check_whole(s, change) : st;
 }
 
+/* ---- columns ---- */
+
 /* A privilege on a table does not cover the columns that a child adds. Partitions add none. */
-static Status hide_own_columns(Session *s, FeedChange *io_change)
+static bool is_of_child(const FeedChange *change)
+{
+    return change->table->oid != change->named && change->table->root == change->table->oid;
+}
+
+static Status narrow_rows(Session *s, FeedChange *io_change)
 {
     const FeedTable *table = io_change->table;
     CatRelation *named = NULL;
-    if ((io_change->old_row.values == NULL && io_change->new_row.values == NULL) || table->oid == io_change->named ||
-        table->root != table->oid) {
-        return ST_OK;
-    }
     TRY(open_table(s, io_change->named, &named));
     Status st = feed_row_narrow(&s->cx, &s->view, table, named, &io_change->old_row);
     st = st == ST_OK ? feed_row_narrow(&s->cx, &s->view, table, named, &io_change->new_row) : st;
@@ -284,8 +290,38 @@ static Status hide_own_columns(Session *s, FeedChange *io_change)
     return st;
 }
 
+/* A role may have got its privilege after a column or an attribute was dropped, so only the owner sees those values. */
+static Status hide_columns(Session *s, const GuardedTable *t, FeedChange *io_change)
+{
+    TRY(is_of_child(io_change) || (!t->is_owned && t->has_dropped_columns) ? narrow_rows(s, io_change) : ST_OK);
+    if (t->is_owned) {
+        return ST_OK;
+    }
+    TRY(feed_row_hide_dropped_fields(&s->cx, &s->view, io_change->table, &io_change->old_row));
+    return feed_row_hide_dropped_fields(&s->cx, &s->view, io_change->table, &io_change->new_row);
+}
+
+/* ---- changes ---- */
+
 Status feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
 {
-    TRY(apply_policies(a, change, out_shown, out_visible));
-    return *out_visible ? hide_own_columns(a->session, out_shown) : ST_OK;
+    TRY(apply_policies(a, change, true, out_shown, out_visible));
+    return *out_visible && has_rows(out_shown) ? hide_columns(a->session, guarded_table(a, change->named), out_shown)
+                                               : ST_OK;
+}
+
+Status feed_access_for_slot(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
+{
+    Session *s = a->session;
+    const bool may_filter = setting_on(s->settings, SETTING_slot_row_security);
+    TRY(apply_policies(a, change, may_filter, out_shown, out_visible));
+    if (*out_visible || may_filter) {
+        return *out_visible && has_rows(out_shown) && is_of_child(out_shown) ? narrow_rows(s, out_shown) : ST_OK;
+    }
+    (void)err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                  "row-level security hides a change of table \"%s\" from the replication slot", change->table->name);
+    err_hint(&s->error,
+             "Give the role BYPASSRLS to get all changes, or set slot_row_security = on to get only the rows "
+             "that the policies show.");
+    return ST_INSUFFICIENT_PRIVILEGE;
 }

@@ -18,16 +18,16 @@ void feed_access_free(FeedAccess *a);
  * committed and the role is the same. */
 STATUS feed_access_check(FeedAccess *a);
 /*
- * Sets *out_may to whether the session's current role may see a change of a table that has since been dropped. It must have
- * the privileges of the table's owner at the time of the change, or the right to read all tables. If row-level security
- * was enabled then, it also needs BYPASSRLS.
- */
-STATUS feed_access_to_dropped(Session *s, const FeedTable *table, bool *out_may);
-/*
  * Applies the present SELECT policies of the table change->named to the old and the new row. *out_shown is the change
  * as the role may see it: an update of which only one row passes becomes an insert or a delete. *out_visible is false
  * if no row passes. Changes without rows are always visible. 72000 if the change lacks a value that this needs.
+ * Unless the role owns the table, the rows lack the values of the columns and attributes that have been dropped.
  */
 STATUS feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible);
+/*
+ * Does the same for a slot, which keeps the values of dropped columns. Fails with 42501 if the policies hide a row,
+ * unless the session has slot_row_security.
+ */
+STATUS feed_access_for_slot(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible);
 
 #endif

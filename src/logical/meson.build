@@ -1,5 +1,6 @@
 logical_sources = files(
   'decoder.c',
+  'dropped_access.c',
   'feed_access.c',
   'functions.c',
   'history/changes.c',

@@ -6,6 +6,7 @@
 #ifndef RDB_LOGICAL_PLUGIN_H
 #define RDB_LOGICAL_PLUGIN_H
 
+#include "feed/dropped.h"
 #include "feed/reader.h"
 #include "logical/decoder.h"
 
@@ -46,6 +47,7 @@ struct Decoder {
     void *arg;
     bool superuser;
     U64Map rights; /* table -> TableRights */
+    FeedDrops drops;
     SlotCounts counts;
 };
 
@@ -56,7 +58,8 @@ struct Decoder {
 STATUS decoder_emit(Decoder *d, Lsn lsn);
 /*
  * Applies the role's privileges on `table`, which is the changed table or an ancestor, and its policies to *io_change.
- * Fails with 42501 without SELECT.
+ * Fails with 42501 without SELECT, and if the policies hide a row. Only under slot_row_security can they alter the
+ * change or make *out_visible false.
  */
 STATUS decoder_authorize(Decoder *d, Oid table, FeedChange *io_change, bool *out_visible);
 /* Parses a Boolean option; one without a value is true. Fails with 22023 for any other value. */

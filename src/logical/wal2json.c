@@ -400,6 +400,35 @@ static bool has_identity(const FeedTable *table)
     return has;
 }
 
+static Status refuse_unidentified(Decoder *d, const FeedTable *table)
+{
+    const Status st = err_set(d->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "cannot identify a changed row of table \"%s.%s\"", table->schema, table->name);
+    err_detail(d->cx->err,
+               "The table had no replica identity, and the stored change lacks a long value of the old row.");
+    err_hint(d->cx->err, "Give the table a replica identity and skip the transaction with pg_replication_slot_advance, "
+                         "or name the table in the option \"filter-tables\".");
+    return st;
+}
+
+/* Describes the table as if it had REPLICA IDENTITY FULL. PostgreSQL's plugin has no old row, and skips the change. */
+static Status identify_by_whole_row(Decoder *d, FeedChange *io_change)
+{
+    const FeedTable *table = io_change->table;
+    FeedTable *full = arena_copy(d->cx->arena, table, sizeof *table);
+    FeedColumn *columns = arena_copy(d->cx->arena, table->columns, table->n_columns * sizeof *columns);
+    TRY(full != NULL && columns != NULL ? ST_OK : ctx_nomem(d->cx, table->n_columns * sizeof *columns));
+    for (unsigned i = 0; i < table->n_columns; i++) {
+        if (io_change->old_row.values[i].state == HEAP_OVERFLOW) {
+            return refuse_unidentified(d, table);
+        }
+        columns[i].in_identity = true;
+    }
+    full->columns = columns;
+    io_change->table = full;
+    return ST_OK;
+}
+
 static Status table_changed(Decoder *d, const FeedChange *change)
 {
     const Wal2Json *w = d->state;
@@ -413,10 +442,7 @@ static Status table_changed(Decoder *d, const FeedChange *change)
         return ST_OK;
     }
     if ((shown.op == FEED_UPDATE || shown.op == FEED_DELETE) && !has_identity(table)) {
-        session_notice(d->session, "WARNING", ST_OK, NULL,
-                       "skipping a change of table \"%s.%s\", which has no replica identity", table->schema,
-                       table->name);
-        return ST_OK;
+        TRY(identify_by_whole_row(d, &shown));
     }
     TRY(open_change(d, shown.op, change->lsn));
     if (w->options.schemas) {

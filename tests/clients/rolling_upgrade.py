@@ -171,6 +171,7 @@ TRIALS = {
         """SET LOCAL postgres_version = 18;
            CREATE OR REPLACE VIEW {0}.enforced AS SELECT bool_and(conenforced) AS yes FROM pg_constraint""",
         "55000", old_refusal="22023"),
+    "DROPPED_TABLE_GRANTS": None,  # no statement is refused: until it is active, a DROP records no grants
     "WAL2JSON": Trial(
         "CREATE VIEW {0}.slots AS SELECT plugin FROM pg_replication_slots",
         "SELECT count(*) = 0 FROM {0}.slots WHERE plugin = 'wal2json'",

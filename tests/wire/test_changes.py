@@ -239,7 +239,33 @@ def a_parent_does_not_show_the_columns_of_its_child() -> None:
     assert cells(eve, read) == inherited
     assert value(c, "select new->>'salary' from rustdb_changes('{people,staff}') where op = 'insert'") == "9000"
     c.query("drop table staff")
-    assert cells(eve, read) == [['{"name": "Bo"}', '{"name": "Bo"}']]  # nothing tells any more that town became city
+    assert cells(eve, read) == inherited
+
+
+def only_the_owner_sees_dropped_columns() -> None:
+    c = server.connect()
+    c.query(f"""create role keeper login; create role later login; create type card as (kind text, pin text);
+        create type wallet as (cards card[]);
+        create table client (id int primary key, tax text, w wallet) partition by list (id) {HISTORY};
+        create table client_1 partition of client for values in (1);
+        create table client_2 partition of client for values in (2);
+        create table client_3 partition of client for values in (3);
+        create table plain (id int primary key, tax text) {HISTORY}; alter table client owner to keeper""")
+    c.query("insert into client select g, 'secret', row(array[('visa', 'hidden')::card])::wallet "
+            "from generate_series(1, 3) g; insert into plain values (1, 'secret'); update plain set id = 2")
+    c.query("drop table client_2; alter table client detach partition client_3")
+    c.query("alter table client drop tax; alter table client add tax text; alter table plain drop tax;"
+            "alter table plain add tax text; alter type card drop attribute pin")
+    c.query("insert into client values (1, row(array[row('new')::card]), 'open') on conflict (id) "
+            "do update set tax = 'open', w = excluded.w; grant select on client, client_1, plain to later")
+    later = server.connect(user="later")
+    read = "select string_agg(concat(old, new), ' ') from rustdb_changes('{%s}') where op <> 'schema'"
+    for table in ("client", "client_1", "plain"):
+        seen = value(later, read % table)
+        assert "secret" not in seen and "hidden" not in seen and '"id": 1' in seen, seen
+    assert all(word in value(later, read % "client") for word in ('"id": 2', '"id": 3', '"open"', '"new"'))
+    owned = value(server.connect(user="keeper"), read % "client")
+    assert owned.count("secret") == owned.count("hidden") == 3, owned
 
 
 def a_revoke_stops_an_open_cursor() -> None:
@@ -335,6 +361,7 @@ with Server(sys.argv[1]) as server:
     tap.run(every_way_of_writing_is_captured, a_prepared_statement_learns_of_history, cascades_triggers_and_partitions,
             ddl_gives_one_event_and_no_rows, savepoints_and_two_phase_commit, the_old_row_is_the_one_that_was_replaced,
             values_are_those_of_to_jsonb, privileges_and_policies_apply,
-            a_parent_does_not_show_the_columns_of_its_child, a_revoke_stops_an_open_cursor,
+            a_parent_does_not_show_the_columns_of_its_child, only_the_owner_sees_dropped_columns,
+            a_revoke_stops_an_open_cursor,
             bad_options_are_refused, databases_and_dumps_keep_the_window, events_go_when_no_window_needs_them,
             the_size_limit_shrinks_the_window)

@@ -381,7 +381,7 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     c.query("grant select on t to follower")
     assert changes(f) == inserted(1)
     c.query("alter table t enable row level security; create policy small on t using (id < 10)")
-    stream = Stream(replication(user="follower"), "s", PLAIN)
+    stream = Stream(replication(user="follower", slot_row_security="on"), "s", PLAIN)
     c.query("insert into t values (2, null), (20, null), (30, (select string_agg(md5(i::text), '') "
             "from generate_series(1, 2000) i))")
     c.query("update t set id = 21 where id = 2; update t set id = 3 where id = 30; delete from t where id = 20")
@@ -393,9 +393,9 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     c.query("insert into t values (4)")
     assert "42501" in refusal(stream.until, now(c))
     c.query("drop table t; create table t (id int, v text); grant select on t to follower; insert into t values (5)")
-    warnings: list[dict[str, str]] = []
-    f.on_notice = warnings.append
-    assert changes(f) == inserted(5) and [w["M"] for w in warnings] == ['skipping the changes of table "public.t"']
+    assert '42501: permission denied for the changes of dropped table "t"' in refusal(changes, f)
+    c.query("grant pg_read_all_data to follower; alter role follower bypassrls")
+    assert changes(f)[-2:] == inserted(4, 5)
     stream = Stream(replication(user="follower"), "s", PLAIN)
     c.query("alter role follower noreplication")
     c.query("insert into t values (6)")
@@ -404,18 +404,79 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     assert [(line or "").split()[0] for line, in cells(c, audited)] == ["select", *["START_REPLICATION"] * 2]
 
 
-def changes_of_a_dropped_table_go_to_who_could_read_it_without_a_grant() -> None:
+def a_hidden_row_stops_every_plugin() -> None:
     c = fresh()
-    c.query("create role maker login replication; create role stranger login replication; "
-            "create role reads_all login replication in role pg_readonly; "
-            "create role exempt login replication bypassrls in role pg_read_all_data")
+    c.query("create role mirror login replication; grant select on t to mirror;"
+            "alter table t enable row level security; create policy small on t using (id < 10)")
+    plugins = {"test_decoding": PLAIN, "wal2json": "", "pgoutput": PGOUTPUT}
+    for plugin in plugins:
+        create(c, plugin, plugin)
+    mirror = shared.connect("mirror")
+
+    def peek(plugin: str) -> int:
+        options = ", 'proto_version', '1', 'publication_names', 'p'" if plugin == "pgoutput" else ""
+        return int(value(mirror, "select count(*) from "
+                                 f"pg_logical_slot_peek_binary_changes('{plugin}', null, null{options})"))
+
+    c.query("insert into t values (1)")
+    assert all(peek(plugin) > 0 for plugin in plugins), "a policy that hides nothing stops nothing"
+    c.query("update t set id = 20")
+    for plugin, options in plugins.items():
+        assert "42501: row-level security hides" in refusal(peek, plugin)
+        assert "42501" in refusal(Stream(replication(user="mirror"), plugin, options).until, now(c))
+    c.query("alter role mirror bypassrls")
+    wait_until(lambda: value(c, "select bool_or(active) from pg_replication_slots") == "f")
+    assert value(mirror, "select count(*) from pg_logical_slot_get_changes('test_decoding', null, null) "
+                         "where data ~ 'INSERT|UPDATE'") == "2"
+
+
+def a_dropped_table_keeps_its_last_privileges() -> None:
+    c = fresh()
+    crowd = [f"crowd{i}" for i in range(20)]  # a long ACL is read in another way
+    for role in ("maker", "late", "revoked", "undone", "outsider", "reads_all", *crowd):
+        c.query(f"create role {role} login replication")
+    c.query("grant pg_readonly to reads_all; create schema own; create table own.t (id int, v text);"
+            "alter table own.t owner to maker; grant usage on schema own to maker, late, revoked, undone;"
+            f"grant select on own.t to revoked, outsider, {', '.join(crowd)}")
     create(c)
-    c.query("insert into t values (1); alter table t owner to maker; insert into t values (2); "
-            "alter table t enable row level security; insert into t values (3); drop table t")
-    for role, ids in (("stranger", []), ("maker", [2]), ("reads_all", [1, 2]), ("exempt", [1, 2, 3])):
-        sent = cells(shared.connect(role), "select substring(data from 'id.integer.:(.)') from "
-                     "pg_logical_slot_peek_changes('s', null, null) where data ~ 'INSERT'")
-        assert sent == [[str(i)] for i in ids], (role, sent)
+    c.query("insert into own.t values (1)")
+    c.query("grant select on own.t to late; revoke select on own.t from revoked")
+    c.query("begin; savepoint a; drop table own.t; rollback to a; grant select on own.t to undone; drop table own.t;"
+            "rollback")
+    c.query("drop schema own cascade")
+    for role in ("maker", "late", "reads_all"):
+        assert len(changes(shared.connect(role), "peek")) == 1, role
+    for role in ("revoked", "undone", "outsider"):
+        assert "42501" in refusal(changes, shared.connect(role)), role
+    changes(c)
+    c.query("alter table t owner to maker, enable row level security; grant select on t to late;"
+            "create policy every on t using (true); insert into t values (2); drop table t")
+    assert "42501" in refusal(changes, shared.connect("late", slot_row_security="on"))
+    assert changes(shared.connect("maker")) == inserted(2)
+
+
+def a_dropped_root_keeps_the_privileges_on_its_partitions() -> None:
+    c = fresh()
+    c.query("drop table t; create table t (id int primary key, v text) partition by range (id);"
+            "create table t1 partition of t default; alter publication p add table t;"
+            "alter publication p set (publish_via_partition_root); create role rooted login replication;"
+            "grant select on t to rooted")
+    create(c, plugin="pgoutput")
+    c.query("insert into t values (1); drop table t")
+    stream = Stream(replication(user="rooted"), "s", PGOUTPUT)
+    assert [m.data[:1] for m in stream.until(now(c)) if m.data].count(b"I") == 1
+
+
+def wal2json_sends_changes_without_an_identity() -> None:
+    c = fresh()
+    c.query("drop table t; create table t (id int, v text); insert into t values (1, 'a')")
+    create(c, plugin="wal2json")
+    c.query("update t set id = 2; delete from t")
+    assert cells(c, "select data::jsonb->>'action', jsonb_path_query_array(data::jsonb, '$.identity[*].value') "
+                    "from pg_logical_slot_get_changes('s', null, null, 'format-version', '2', "
+                    "'include-transaction', 'off')") == [["U", '[1, "a"]'], ["D", '[2, "a"]']]
+    c.query(f"insert into t values (1, {LONG}); delete from t")
+    assert "55000" in refusal(c.query, "select pg_logical_slot_get_changes('s', null, null)")
 
 
 def policies_judge_rows_of_which_values_are_missing() -> None:
@@ -425,7 +486,7 @@ def policies_judge_rows_of_which_values_are_missing() -> None:
     create(c)
     c.query("update t set n = 1")  # without row-level security, capture leaves v out
     c.query("alter table t alter n type bigint, enable row level security; create policy small on t using (id < 10)")
-    tenant = shared.connect("tenant")
+    tenant = shared.connect("tenant", slot_row_security="on")
     update, = changes(tenant, "peek")
     assert update == "table public.t: UPDATE: id[integer]:1 v[text]:unchanged-toast-datum n[integer]:1"
     for condition in ("v is null", "n = 0", "t::text = ''", "exists (select from (select v) s where s.v is null)",
@@ -449,7 +510,7 @@ def the_policies_of_a_root_get_whole_rows_of_its_partitions() -> None:
     long = value(c, "select v from t").encode()
     create(c, plugin="pgoutput")
     c.query("update t set id = 1; delete from t")
-    stream, decoder = Stream(replication(user="lodger"), "s", PGOUTPUT), Pgoutput()
+    stream, decoder = Stream(replication(user="lodger", slot_row_security="on"), "s", PGOUTPUT), Pgoutput()
     messages = [decoder.decode(m.data) for m in stream.until(now(c)) if m.data]
     assert [(m[0], m[3]) for m in messages if m[0] in "IUD"] == [("I", [b"1", long]), ("D", [b"1", None])]
 
@@ -569,7 +630,8 @@ with server.Server(PROGRAM) as shared:
             a_silent_client_is_asked_and_then_dropped, a_stream_follows_its_publication_as_it_was,
             a_dropped_type_does_not_stop_a_binary_stream, a_function_in_the_select_list_runs_only_for_a_row,
             rights_and_policies_hold_for_each_transaction, policies_judge_rows_of_which_values_are_missing,
-            changes_of_a_dropped_table_go_to_who_could_read_it_without_a_grant,
+            a_hidden_row_stops_every_plugin, a_dropped_table_keeps_its_last_privileges,
+            a_dropped_root_keeps_the_privileges_on_its_partitions, wal2json_sends_changes_without_an_identity,
             the_policies_of_a_root_get_whole_rows_of_its_partitions, idle_streams_and_feeds_keep_no_large_row,
             a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
             a_slot_that_nobody_reads_is_lost_and_says_so, a_table_that_returns_to_its_publication_is_described_again)

@@ -25,7 +25,7 @@ SCHEMA = """
 CHANGES = [
     """insert into t values (1, '{a}', 'low', 1.5, '\\x01', 'NaN', true, '{"é": "\\n"}', repeat('x', 1100000));
        insert into t (id, f, long) values (2, -1e100, ''); insert into keyless values (1)""",
-    "update t set ok = false where id = 1; update t set id = 3 where id = 2; delete from keyless",
+    "update t set ok = false where id = 1; update t set id = 3 where id = 2",
     """insert into "a.b"."*" values (1, 2); update "a.b"."*" set c = e'\\t\\1'; delete from "a.b"."*" """,
     "delete from t where id = 1; select pg_logical_emit_message(true, 'p', 'text'); truncate t, keyless",
 ]
