@@ -9,8 +9,8 @@
  * K2  From before a commit is published until after it, the buckets of what it changes are blocked: nothing is found or
  *     kept there, so readers go to the tables. Locks are given up inside that span, so whoever waited for one of them finds no
  *     old entry. (cache_block, cache_unblock)
- * K3  Only memory bounds the cache: it gives up entries while it is larger than what is left to spare. (make_room) A reader
- *     may miss an entry while its bucket grows, and then loads it. (grow_bucket)
+ * K3  Only memory bounds the cache: it gives up entries while it is larger than what is left to spare, and when a charge
+ *     finds no room. (cache_size.h) A reader may miss an entry while its bucket grows, and then loads it. (grow_bucket)
  * K4  refs counts the cache and every holder; an entry found inside an epoch has the cache's reference until the epoch ends.
  * K5  Finding an entry raises the transaction's durability gate as loading it would: by the commits that its own rows came from or were
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
@@ -19,6 +19,7 @@
  * K7  A *derived* entry depends on another key, its source, which stands for the rows of many entries. A change of the source removes
  *     none of them: each has the source's version from before it was loaded, and is replaced when found with another. (cat_derived_entry)
  */
+#include "catalog/cache_size.h"
 #include "catalog/catalog_int.h"
 #include "catalog/many_tables.h"
 #include "catalog/objects/publication.h"
@@ -249,24 +250,42 @@ static bool is_too_large(const Catalog *c)
     return bytes > BYTES_ALWAYS_ALLOWED && bytes > budget_spare(c->budget);
 }
 
-/* K3: the chains give up their last entries in turn. */
-static void make_room(Catalog *c)
+/* K3: the chains give up their last entries in turn. Returns the bytes of the entry, or 0 if the bucket had none. */
+static size_t evict_next(Catalog *c)
+{
+    const uint32_t turn = atomic_fetch_add_explicit(&c->evict_next, 1, memory_order_relaxed);
+    CacheBucket *b = bucket_of(c, turn);
+    EpochNode *oldest = NULL;
+    spin_lock(&b->lock);
+    for (uint32_t chain = chain_number(turn); oldest == NULL && b->n_entries > 0; chain++) {
+        oldest = unlink_entries(b, chain, 0, true, NULL);
+    }
+    spin_unlock(&b->lock);
+    const size_t bytes = oldest != NULL ? entry_bytes((CatEntry *)oldest) : 0;
+    retire_list(c, oldest);
+    return bytes;
+}
+
+void catalog_cache_trim(Catalog *c)
 {
     enum { ROUNDS_MAX = 16 };
     for (unsigned i = 0; i < CACHE_BUCKETS * ROUNDS_MAX && is_too_large(c); i++) {
-        const uint32_t turn = atomic_fetch_add_explicit(&c->evict_next, 1, memory_order_relaxed);
-        CacheBucket *b = bucket_of(c, turn);
-        EpochNode *oldest = NULL;
-        spin_lock(&b->lock);
-        for (uint32_t chain = chain_number(turn); oldest == NULL && b->n_entries > 0; chain++) {
-            oldest = unlink_entries(b, chain, 0, true, NULL);
-        }
-        spin_unlock(&b->lock);
-        if (oldest != NULL) {
-            retire_list(c, oldest);
+        if (evict_next(c) > 0) {
             epoch_poll(c->epoch);
         }
     }
+}
+
+bool catalog_cache_evict(Catalog *c, size_t bytes)
+{
+    size_t evicted_bytes = 0;
+    for (unsigned n_empty = 0; n_empty < CACHE_BUCKETS && evicted_bytes < bytes;) {
+        const size_t more = evict_next(c);
+        evicted_bytes += more;
+        n_empty = more > 0 ? 0 : n_empty + 1;
+    }
+    epoch_poll(c->epoch);
+    return evicted_bytes > 0;
 }
 
 void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
@@ -292,7 +311,7 @@ void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
     if (is_crowded) {
         grow_bucket(c, b, 4 * n_chains);
     }
-    make_room(c);
+    catalog_cache_trim(c);
 }
 
 static void block_bucket(Catalog *c, CacheBucket *b, uint64_t hash)

@@ -10,6 +10,7 @@
 #include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
 #include "catalog/upgrade/features.h"
+#include "ddl/table_scope.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
@@ -531,15 +532,27 @@ static void begin(Ddl *d, Session *s, Str text)
     d->expressions = d->bind;
 }
 
+/* Releases the relations that were opened after `kept`, or all if that is NULL. */
+static void release_held(Ddl *d, const DdlHeld *kept)
+{
+    for (; d->held != kept; d->held = d->held->next) {
+        catalog_release(d->held->rel);
+        in_use_close(d->s);
+    }
+}
+
+void table_scope_end(Ddl *d, TableScope scope)
+{
+    release_held(d, scope.held);
+    arena_rewind(d->cx->arena, scope.mark);
+}
+
 Status ddl_end(Ddl *d, Status st)
 {
     if (d->progress.command != SYS_NO_INDEX_COMMAND) {
         ddl_begin_progress(d, SYS_NO_INDEX_COMMAND, 0, 0);
     }
-    for (DdlHeld *h = d->held; h != NULL; h = h->next) {
-        catalog_release(h->rel);
-        in_use_close(d->s);
-    }
+    release_held(d, NULL);
     return st;
 }
 

@@ -10,6 +10,7 @@
 
 #include "catalog/extension/members.h"
 #include "catalog/partition/partition.h"
+#include "ddl/table_scope.h"
 #include "os/thread.h"
 #include "ddl/object_class.h"
 #include "ddl/table/history.h"
@@ -533,7 +534,9 @@ static Status run(Drop *p, bool cascade)
         TRY(event_triggers_note_dropped(p->d->s, x->object, named, (x->reasons & (FOR_NORMAL | FOR_PART)) != 0));
     }
     for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
+        const TableScope scope = table_scope_begin(p->d);
         TRY(drop_one(p, &p->doomed.v[p->order.v[i]]));
+        table_scope_end(p->d, scope);
     }
     return ST_OK;
 }

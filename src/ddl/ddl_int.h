@@ -229,7 +229,10 @@ STATUS ddl_begin_step(Ddl *d);
 
 /* ddl_reindex.c */
 STATUS ddl_reindex(Ddl *d, const AstReindexStmt *stmt);
-/* Calls fn for the tables and materialized views of users in a schema (0 = all). They are not locked, and may be gone by then (maintain.c). */
+/*
+ * Calls fn for the tables and materialized views of users in a schema (0 = all), each time in a TableScope. They are not
+ * locked, and may be gone by then (maintain.c).
+ */
 STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg);
 
 /* ddl_alter.c */

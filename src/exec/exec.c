@@ -747,6 +747,11 @@ bool exec_rest(Exec *e)
     return budget_used(&e->budget) <= REST_BYTES;
 }
 
+void exec_trim(Exec *e)
+{
+    budget_trim(&e->budget);
+}
+
 size_t exec_resting_bytes(const Exec *e)
 {
     return sizeof *e + budget_used(&e->budget);

@@ -9,6 +9,8 @@
 
 /* Returns the bytes of memory that a cached executor holds. That stays the same until exec_again. */
 size_t exec_resting_bytes(const Exec *e);
+/* Gives back what the execution has drawn from the session's budget in advance. It can go on afterwards. */
+void exec_trim(Exec *e);
 
 /*
  * Makes the subplans forget their results, for exec_rest, which calls it after it has reset the operators. Returns

@@ -93,6 +93,7 @@ session_sources = files(
   'replica/upgrade.c',
   'resources/governor.c',
   'resources/node_share.c',
+  'resources/caches.c',
   'resources/reclaim.c',
   'resources/role_limits.c',
   'resources/shortage.c',

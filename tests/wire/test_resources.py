@@ -8,6 +8,7 @@ import pathlib
 import random
 import re
 import resource
+import subprocess
 import sys
 import tempfile
 import time
@@ -447,6 +448,47 @@ def statements_of_a_role_queue():
         assert value(a, "table t") == "30" and usage(a, "role_max_statements") == [1, 1, 1]
 
 
+def maintenance_frees_the_memory_of_each_table():
+    with serve("memory_limit=64MB", "synchronous_commit=off", "default_statistics_target=1000") as s:
+        c = s.connect()  # The sample of each table takes 2.4 MB.
+        c.query("create table p (id int primary key) partition by list (id); create table parent (id int)")
+        for i in range(40):
+            c.query(f"create table p{i} partition of p for values in ({i}); insert into p values ({i});"
+                    f"create table c{i} () inherits (parent); insert into c{i} values ({i})")
+        listed = ", ".join(f"c{i}" for i in range(40))
+        for sql in ("analyze", "vacuum analyze", "analyze p", f"analyze {listed}", "set postgres_version = 18",
+                    "analyze parent", "reindex table p", "reindex schema public", "vacuum full analyze"):
+            c.query(sql)
+        assert value(c, "select count(*) from pg_stats where schemaname = 'public' and not inherited") == "80"
+
+
+def an_open_cursor_holds_no_memory_in_advance():
+    with serve("memory_limit=64MB") as s:
+        s.connect().query("do $$ declare c refcursor; begin "
+                          "for i in 1..2000 loop c := null; open c for select 1; end loop; end $$")
+
+
+MISSING_NAMES = "select count(to_regclass('job_' || g)) from generate_series(1, 50000) g"
+LARGE_VALUE = "select length(repeat('x', 38000000 + (random() * 0)::int))"
+
+
+def the_catalog_cache_gives_way_to_a_statement():
+    with serve("memory_limit=64MB") as s:
+        c = s.connect()
+        for sql in (LARGE_VALUE, MISSING_NAMES, LARGE_VALUE):
+            c.query(sql)
+
+
+def the_catalog_cache_gives_way_without_a_governor():
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "script.sql").write_text(f"{LARGE_VALUE}; {MISSING_NAMES}; {LARGE_VALUE};")
+        shell = [PROGRAM, "shell", "--data", f"{folder}/data", "-At", "-c"]
+        subprocess.run([*shell, "alter system set memory_limit = '64MB'"], check=True, capture_output=True)
+        done = subprocess.run([*shell, "show memory_limit", "-f", f"{folder}/script.sql"], check=False,
+                              capture_output=True, text=True)
+        assert done.stdout.split() == ["64MB", "38000000", "0", "38000000"], done
+
+
 def the_manual_is_right():
     with serve() as s:
         manual.run("RESOURCES.md", s)
@@ -457,5 +499,7 @@ CASES = (alter_system_stands_above_the_file, alter_system_checks_what_it_writes,
          it_starts_with_few_addresses, the_pool_follows_its_cgroup, memory_doubles_before_it_refuses,
          one_query_gets_much_memory_and_many_spill, sessions_of_a_role_share_its_memory, statements_of_a_role_queue,
          statements_borrow_from_a_full_pool, busy_sessions_drop_plans, idle_sessions_give_their_plans_to_a_statement,
-         other_groups_limit_a_roles_memory, the_manual_is_right)
+         other_groups_limit_a_roles_memory, maintenance_frees_the_memory_of_each_table,
+         an_open_cursor_holds_no_memory_in_advance, the_catalog_cache_gives_way_to_a_statement,
+         the_catalog_cache_gives_way_without_a_governor, the_manual_is_right)
 tap.run(*(case for case in CASES if case.__name__ in sys.argv[2:] or len(sys.argv) == 2))

@@ -8,6 +8,7 @@
 #include "catalog/objects/oids.h"
 #include "ddl/ddl_int.h"
 #include "ddl/shard/steps.h"
+#include "ddl/table_scope.h"
 #include "ddl/tablespace/tablespace.h"
 #include "session/access/safe_path.h"
 #include "session/in_use.h"
@@ -166,6 +167,7 @@ static Status rebuild_all(const Reindex *r, const CatRelation *table, bool tells
 static Status rebuild_partitions(const Reindex *r, const CatRelation *table, Oid index)
 {
     for (uint32_t i = 0; i < table->n_children; i++) {
+        const TableScope scope = table_scope_begin(r->d);
         const CatRelation *child = NULL;
         Oid own = 0;
         bool any = false;
@@ -184,6 +186,7 @@ static Status rebuild_partitions(const Reindex *r, const CatRelation *table, Oid
                                             : rebuild_all(r, child, false, &any));
         }
         TRY(ddl_commit(r->d));
+        table_scope_end(r->d, scope);
     }
     return ST_OK;
 }

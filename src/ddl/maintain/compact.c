@@ -12,6 +12,7 @@
 #include "catalog/shard/rules.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "ddl/table_scope.h"
 #include "session/access/safe_path.h"
 #include "session/feed/capture.h"
 #include "txn/table_versions.h"
@@ -204,11 +205,15 @@ static Status compact_chosen(Chosen *c, const AstVacuumStmt *q, bool skips_locke
     Ddl *d = c->d;
     TRY(q->relations.count == 0 ? ddl_each_table(d, 0, choose, c) : ST_OK);
     for (uint32_t i = 0; i < q->relations.count; i++) {
+        const TableScope scope = table_scope_begin(d);
         TRY(choose_named(c, AST_CAST(q->relations.items[i], VacuumRelation, VACUUM_RELATION)->relation));
+        table_scope_end(d, scope);
     }
     for (size_t i = 0; i < c->tables.n; i++) {
         TRY(next_transaction(d));
+        const TableScope scope = table_scope_begin(d);
         TRY(compact_everywhere(d, c->tables.v[i], skips_locked));
+        table_scope_end(d, scope);
     }
     return next_transaction(d);
 }

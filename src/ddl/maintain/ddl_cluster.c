@@ -8,6 +8,7 @@
 #include "catalog/objects/projection.h"
 #include "ddl/index/index.h"
 #include "ddl/shard/steps.h"
+#include "ddl/table_scope.h"
 #include "session/access/safe_path.h"
 #include "session/feed/capture.h"
 #include "txn/table_versions.h"
@@ -181,8 +182,10 @@ static Status cluster_all(Ddl *d)
     Status st = cat_scan(d->cx, d->v, CAT_pg_index, note_marked, &m);
     for (size_t i = 0; i < m.tables.n && st == ST_OK;
          i++) { /* each in a transaction of its own: nobody waits for the others */
+        const TableScope scope = table_scope_begin(d);
         st = i > 0 ? ddl_commit(d) : ST_OK;
         st = st == ST_OK ? cluster_again(d, m.tables.v[i]) : st;
+        table_scope_end(d, scope);
     }
     VEC_DONE(&m.tables);
     return st;

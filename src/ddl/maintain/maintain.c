@@ -13,6 +13,7 @@
 #include "ddl/maintain/compact.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
+#include "ddl/table_scope.h"
 #include "session/access/restoring.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
@@ -274,6 +275,7 @@ static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel,
     TRY(m->analyze ? check_columns(d, rel, columns) : ST_OK);
     TRY(ddl_subtree(d, rel, LOCK_ACCESS_SHARE, &tables));
     for (uint32_t i = 1; i < tables.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         const CatRelation *leaf = tables.v[i];
         bool skips = !recurse || leaf->partitioning != NULL;
         TRY(skips ? ST_OK : try_lock(m, leaf->oid, leaf->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips));
@@ -283,6 +285,7 @@ static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel,
             TRY(ddl_again(d, leaf->oid, &leaf));
         }
         rows += leaf->partitioning == NULL && leaf->stat_rows > 0 ? leaf->stat_rows : 0;
+        table_scope_end(d, scope);
     }
     if (!m->analyze) {
         return ST_OK;
@@ -323,7 +326,9 @@ STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), vo
     Tables t = {.schema = schema, .temp = d->v->temp, .oids = {.budget = d->cx->budget}};
     Status st = cat_scan(d->cx, d->v, CAT_pg_class, note_table, &t);
     for (size_t i = 0; st == ST_OK && i < t.oids.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         st = fn(arg, t.oids.v[i]);
+        table_scope_end(d, scope);
     }
     VEC_DONE(&t.oids);
     return st;
@@ -350,6 +355,7 @@ static Status maintain_children(const Maintenance *m, const CatRelation *rel, co
     DdlTables tables;
     TRY(ddl_subtree(d, rel, LOCK_ACCESS_SHARE, &tables));
     for (uint32_t i = 1; i < tables.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         const CatRelation *child = tables.v[i];
         bool skips = !may_maintain(d, child, m->vacuum);
         if (!skips) {
@@ -359,34 +365,39 @@ static Status maintain_children(const Maintenance *m, const CatRelation *rel, co
             TRY(ddl_open_oid(d, child->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &child));
             TRY(maintain_table(m, child, columns));
         }
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }
 
-static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
+static Status maintain_named(const Maintenance *m, const AstVacuumStmt *q, const AstVacuumRelation *r)
 {
     Ddl *d = m->d;
+    const CatRelation *rel = NULL;
+    bool skips = false;
+    if (r->columns.count > 0 && !m->analyze) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "ANALYZE option must be specified when a column list is provided");
+    }
+    TRY(m->skip_locked ? try_lock_named(m, r->relation, &skips) : ST_OK);
+    TRY(skips ? ST_OK : ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+    if (skips || !may_maintain(d, rel, q->is_vacuum)) {
+        return ST_OK;
+    }
+    if (rel->partitioning != NULL) {
+        return maintain_partitioned(m, rel, &r->columns, r->relation->inherit);
+    }
+    TRY(maintain_table(m, rel, &r->columns));
+    const bool with_children = rel->n_children > 0 && r->relation->inherit && d->s->facts.postgres_version >= 18;
+    return with_children ? maintain_children(m, rel, &r->columns) : ST_OK;
+}
+
+static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
+{
     for (uint32_t i = 0; i < q->relations.count; i++) {
-        const AstVacuumRelation *r = AST_CAST(q->relations.items[i], VacuumRelation, VACUUM_RELATION);
-        const CatRelation *rel = NULL;
-        if (r->columns.count > 0 && !m->analyze) {
-            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                            "ANALYZE option must be specified when a column list is provided");
-        }
-        bool skips = false;
-        TRY(m->skip_locked ? try_lock_named(m, r->relation, &skips) : ST_OK);
-        if (skips) {
-            continue;
-        }
-        TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
-        if (may_maintain(d, rel, q->is_vacuum)) {
-            TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, r->relation->inherit)
-                                          : maintain_table(m, rel, &r->columns));
-            if (rel->partitioning == NULL && rel->n_children > 0 && r->relation->inherit &&
-                d->s->facts.postgres_version >= 18) {
-                TRY(maintain_children(m, rel, &r->columns));
-            }
-        }
+        const TableScope scope = table_scope_begin(m->d);
+        TRY(maintain_named(m, q, AST_CAST(q->relations.items[i], VacuumRelation, VACUUM_RELATION)));
+        table_scope_end(m->d, scope);
     }
     return ST_OK;
 }

@@ -7,6 +7,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
+#include "ddl/table_scope.h"
 #include "parse/parse.h"
 
 static Status must_reach_children(Ddl *d)
@@ -182,7 +183,9 @@ static Status pass_on_check(Ddl *d, const CatRelation *rel, const CatConstraint 
     TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
     for (uint32_t i = 0; i < children.n; i++) {
         if (!not_null_is_met(rel, check, children.v[i])) {
+            const TableScope scope = table_scope_begin(d);
             TRY(ddl_inherit_check(d, children.v[i]->oid, check, rows));
+            table_scope_end(d, scope);
         }
     }
     return ST_OK;

@@ -13,6 +13,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/temporal.h"
+#include "ddl/table_scope.h"
 
 enum { KEYS_MAX = 32 };
 
@@ -125,7 +126,9 @@ static Status reference_partitions(Ddl *d, const CatRelation *table, const CatCo
     TRY(ddl_open_oid(d, c->ref_table, LOCK_SHARE_ROW_EXCLUSIVE, &parent));
     TRY(parent->partitioning != NULL ? ddl_children(d, parent, LOCK_SHARE_ROW_EXCLUSIVE, &partitions) : ST_OK);
     for (uint32_t i = 0; i < partitions.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         TRY(reference_partition(d, table, c, parent, partitions.v[i], io_number));
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }
@@ -223,7 +226,9 @@ static Status copy_to_partitions(Ddl *d, const CatRelation *table, const CatCons
     TRY(table->partitioning != NULL ? ddl_children(d, table, LOCK_SHARE_ROW_EXCLUSIVE, &partitions) : ST_OK);
     for (uint32_t i = 0; i < partitions.n; i++) {
         Oid made = 0;
+        const TableScope scope = table_scope_begin(d);
         TRY(copy_to_partition(d, table, c, partitions.v[i]->oid, &made));
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }

@@ -10,6 +10,7 @@
 #include "catalog/index_text.h"
 #include "catalog/objects/foreign.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/table_scope.h"
 
 /* ---- matching ---- */
 
@@ -209,7 +210,9 @@ static Status pass_on(Ddl *d, const CatRelation *rel, const CatIndex *x, bool re
     TRY(ddl_children(d, rel, ddl_constraint_of_index(rel, x->oid) != NULL ? LOCK_ACCESS_EXCLUSIVE : LOCK_SHARE,
                      &children));
     for (uint32_t i = 0; i < children.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         TRY(inherit_index(d, rel, x, children.v[i]->oid));
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }

@@ -8,6 +8,7 @@
 #include "catalog/upgrade/features.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/table/not_null.h"
+#include "ddl/table_scope.h"
 
 static Status invalid(Ddl *d, const char *what, const char *name)
 {
@@ -132,6 +133,7 @@ static Status pass_on_column(Ddl *d, Oid table, Str name)
     TRY(ddl_children(d, rel, LOCK_ACCESS_EXCLUSIVE, &children));
     const CatColumn *c = ddl_column(rel, name);
     for (uint32_t i = 0; i < children.n; i++) {
+        const TableScope scope = table_scope_begin(d);
         DdlColumn column;
         TRY(ddl_again(d, children.v[i]->oid, &child)); /* it may be below one of its siblings too */
         const CatColumn *own = ddl_column(child, name);
@@ -144,6 +146,7 @@ static Status pass_on_column(Ddl *d, Oid table, Str name)
         TRY(ddl_inherited_column(d, &with_default, &column));
         TRY(ddl_add_column(d, child, &column));
         TRY(child->n_children > 0 ? pass_on_column(d, child->oid, name) : ST_OK);
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }
@@ -260,7 +263,9 @@ static Status validate_below(Ddl *d, const DdlTables *tables, const CatRelation 
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "constraint must be validated on child tables too");
     }
     for (uint32_t i = 1; i < tables->n; i++) {
+        const TableScope scope = table_scope_begin(d);
         TRY(ddl_alter_one(d, tables->v[i]->oid, cmd));
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }
@@ -367,7 +372,9 @@ STATUS ddl_after_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *
             TRY(not_null_stays(d, tables->v[i]->oid, cmd->name, &stays));
         }
         if (!stays) {
+            const TableScope scope = table_scope_begin(d);
             TRY(ddl_alter_one(d, tables->v[i]->oid, cmd));
+            table_scope_end(d, scope);
         }
     }
     return ST_OK;
@@ -413,7 +420,9 @@ STATUS ddl_alter_types_of_all(Ddl *d, const DdlTables *tables, const AstList *co
         TRY(ddl_announce_retyping(d, tables->v[i], commands));
     }
     for (uint32_t i = tables->n; any && i-- > 0;) {
+        const TableScope scope = table_scope_begin(d);
         TRY(ddl_alter_types(d, tables->v[i], commands));
+        table_scope_end(d, scope);
     }
     return ST_OK;
 }

@@ -15,8 +15,10 @@
 #include "base/allocator.h"
 #include "base/minmax.h"
 #include "base/try.h"
+#include "catalog/cache_size.h"
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
+#include "session/resources/caches.h"
 #include "session/resources/node_share.h"
 #include "session/resources/reclaim.h"
 #include "session/resources/sizing.h"
@@ -66,6 +68,7 @@ struct Governor {
 
     OsThread *thread; /* changes only while the engine opens, reloads or closes */
     Reclaim reclaim;
+    CacheRelief cache_relief; /* serves until there is a thread */
     NodeShare node_share;
     _Atomic int64_t short_until_us;
     _Atomic uint32_t interrupt; /* ends the thread, and a resize under way */
@@ -368,7 +371,7 @@ static RoundResult reclaim_for(Governor *g, size_t weight)
     return reclaim_memory(&g->reclaim, e, least_bytes) ? ROUND_RECLAIMS : ROUND_IN_VAIN_FOR_ALL;
 }
 
-/* Runs `look`, and asks idle sessions for memory if charges wait. Returns the microseconds until the next round. */
+/* Runs `look`, and takes memory from idle sessions and caches if charges wait. Returns the microseconds until the next round. */
 static int64_t run_round(Governor *g)
 {
     Engine *e = g->engine;
@@ -378,11 +381,15 @@ static int64_t run_round(Governor *g)
     }
     if (wanted_bytes > 0 || (budget_spare(&e->budget) == 0 && !governor_is_short(g))) {
         ask_idle_sessions(g);
+        catalog_cache_trim(e->catalog);
     }
     node_share_update(&g->node_share, e);
     const size_t reach_before = reach(g, false);
     const int64_t pause_us = look(g, wanted_bytes);
     const bool has_gained = reach(g, false) > reach_before;
+    if (wanted_bytes > 0) {
+        caches_give_way(e, wanted_bytes);
+    }
     (void)shortage_take_least_weight(&e->shortage); /* Those that still wait note theirs again meanwhile. */
     RoundResult result = ROUND_MADE_ROOM;
     if (wanted_bytes > 0 && !has_gained && !await_idle_sessions(e)) {
@@ -468,6 +475,7 @@ Status governor_start(Governor *g, bool follows, Error *err)
         log_line(g->engine->log, LOG_INFO, "memory_limit is auto: it starts at %zuMB and may grow to %zuMB",
                  g->memory.limit_bytes >> 20, memory_ceiling(g) >> 20);
     }
+    cache_relief_install(&g->cache_relief, g->engine);
     return follows || g->pool_is_auto || g->memory_is_auto ? start_thread(g, err) : ST_OK;
 }
 
@@ -516,6 +524,8 @@ void governor_free(Governor *g)
         atomic_store(&g->interrupt, INTR_CANCEL);
         wake(g);
         os_thread_join(g->thread);
+    } else {
+        budget_set_relief(&g->engine->budget, NULL);
     }
     node_share_done(&g->node_share, g->engine);
     crew_free(g->crew);

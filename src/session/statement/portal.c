@@ -5,6 +5,7 @@
  * statement begun last, which is own->portals.live's. The others keep theirs and run under it when they are asked for more (portals_give_way, advance).
  * So a row that nobody fetches is never computed, nor locked.
  */
+#include "exec/resting.h"
 #include "session/access/restoring.h"
 #include "session/access/hidden_rows.h"
 #include "session/core.h"
@@ -617,8 +618,11 @@ static Status try_begin_planned(Session *s, Portal *p)
         return ST_OK;
     }
     TRY(st);
-    return UNLIKELY(s->own->log.explains) ? auto_explain_start(s, p)
-                                          : plan_start(s, executed_plan(p), &p->env, &p->exec);
+    TRY(UNLIKELY(s->own->log.explains) ? auto_explain_start(s, p) : plan_start(s, executed_plan(p), &p->env, &p->exec));
+    if (UNLIKELY(p->statement->is_cursor)) { /* Thousands may stay open. */
+        exec_trim(p->exec);
+    }
+    return ST_OK;
 }
 
 static Status begin_planned(Session *s, Portal *p)

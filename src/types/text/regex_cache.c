@@ -83,6 +83,22 @@ static RegexPattern *set_evict(RegexSet *set)
     return set_unlink(set, link);
 }
 
+static void evict_into(RegexSet *set, RegexPattern **io_list)
+{
+    RegexPattern *victim = set_evict(set);
+    victim->next = *io_list;
+    *io_list = victim;
+}
+
+static void free_list(RegexPattern *list)
+{
+    while (list != NULL) {
+        RegexPattern *next = list->next;
+        regex_pattern_free(list);
+        list = next;
+    }
+}
+
 static bool set_has_room(const RegexSet *set, const RegexPattern *p, size_t bytes_max)
 {
     return set->count < PATTERNS_MAX && set->bytes + p->memory.bytes <= bytes_max;
@@ -106,14 +122,26 @@ Status regex_cache_new(Ctx *cx, Budget *budget, RegexCache **out_cache)
     return ST_OK;
 }
 
+void regex_cache_clear(RegexCache *cache)
+{
+    RegexPattern *evicted = NULL;
+    if (cache == NULL) {
+        return;
+    }
+    mutex_lock(&cache->mutex);
+    while (cache->idle.count > 0) {
+        evict_into(&cache->idle, &evicted);
+    }
+    mutex_unlock(&cache->mutex);
+    free_list(evicted);
+}
+
 void regex_cache_free(RegexCache *cache)
 {
     if (cache == NULL) {
         return;
     }
-    while (cache->idle.count > 0) {
-        regex_pattern_free(set_evict(&cache->idle));
-    }
+    regex_cache_clear(cache);
     set_close(&cache->idle, cache->budget);
     mutex_done(&cache->mutex);
     mem_free(cache->budget, cache, sizeof *cache);
@@ -138,17 +166,11 @@ static void cache_put(RegexCache *cache, RegexPattern *p)
     }
     mutex_lock(&cache->mutex);
     while (!set_has_room(&cache->idle, p, bytes_max)) {
-        RegexPattern *victim = set_evict(&cache->idle);
-        victim->next = evicted;
-        evicted = victim;
+        evict_into(&cache->idle, &evicted);
     }
     set_add(&cache->idle, p);
     mutex_unlock(&cache->mutex);
-    while (evicted != NULL) {
-        RegexPattern *next = evicted->next;
-        regex_pattern_free(evicted);
-        evicted = next;
-    }
+    free_list(evicted);
 }
 
 static RegexPattern *cache_take(RegexCache *cache, uint64_t hash, Str source, const RegexFlags *flags, Budget *to)

@@ -13,6 +13,8 @@ typedef struct RegexCache RegexCache;
 
 /* Creates an empty cache, which will use at most 16 MB of `budget` and at most a 64th of its limit. */
 STATUS regex_cache_new(Ctx *cx, Budget *budget, RegexCache **out_cache);
+/* Frees the patterns that the cache, which may be NULL, has now. */
+void regex_cache_clear(RegexCache *cache);
 /* Frees the cache, which may be NULL, and its patterns. All call sites that use it must have ended. */
 void regex_cache_free(RegexCache *cache);
 
