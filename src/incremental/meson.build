@@ -8,6 +8,7 @@ incremental_sources = files(
   'live/live.c',
   'live/result.c', 'live/wording.c',
   'part.c',
+  'projection/function_stamp.c',
   'projection/functions.c',
   'projection/hub.c',
   'projection/maintain.c',

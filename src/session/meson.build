@@ -45,6 +45,7 @@ session_sources = files(
   'engine/table_counts.c',
   'engine/timers.c',
   'feed/capture.c',
+  'feed/projection_reads.c',
   'feed/engine_feed.c',
   'feed/subscriber.c',
   'foreign_command.c',

@@ -71,7 +71,7 @@ def a_projection() -> None:
         assert paused(s.start()) == ["projection|days"]
         assert s.sql("select name, state from rustdb_projections order by 1") == ["days|paused", "total|active"]
         assert s.sql("select rustdb_wait('total'); table total") == ["1"]
-        assert sqlstate(s, "select rustdb_wait('days')") == "55000"
+        assert sqlstate(s, "select rustdb_wait('days')") == sqlstate(s, "table days") == "55000"
         record = pathlib.Path(s.data, "rustdb.crashes")
         assert not re.search("[a-z]", record.read_text())
 
@@ -178,8 +178,8 @@ def freezing_in_any_group() -> None:
 
 
 def safe_mode() -> None:
-    done = """select (table total) > 0, exists (table ticks), exists (select from fed where id = 1),
-        exists (select from pg_stats where tablename = 't')"""
+    done = """select (select state = 'active' from rustdb_projections), exists (table ticks),
+        exists (select from fed where id = 1), exists (select from pg_stats where tablename = 't')"""
     with FaultyServer("autovacuum_naptime=1", "freeze_after=20ms") as s, FaultyServer() as publisher:
         subscribe(s, publisher)
         s.sql(f"{TABLE}; create materialized view total with (incremental) as select count(*) from t")
@@ -192,11 +192,12 @@ def safe_mode() -> None:
         publisher.sql("insert into fed values (1, '2020-02-02')")
         time.sleep(1.5)
         assert s.sql(done) == ["f|f|f|f"] and sqlstate(s, "select rustdb_wait('total')") == "55000"
+        assert sqlstate(s, "table total") == "55000"
         assert "safe mode" in s.log() and "\nrustdb_safe_mode 1\n" in metrics(s) and s.stop() == 0
         s.plant("freeze_extent", 0)
         s.options = usual
         s.start()
-        wait_until(lambda: s.sql(done) == ["t|t|t|t"])
+        wait_until(lambda: s.sql(done) == ["t|t|t|t"] and s.sql("table total") == ["25000"])
 
 
 tap.run(a_projection, a_dropped_projection_leaves_the_list, a_job_but_not_the_one_beside_it,

@@ -389,6 +389,21 @@ def a_follower_reads_home_beside_a_transaction_in_doubt():
             assert value(reader, f"select n from account where k = {key}") == "1"
 
 
+def a_failed_projection_fails_the_sessions_of_all_groups():
+    with bank_on_nodes() as cluster, connect(cluster.leader()) as c, \
+            connect(cluster.leader(), cluster_key=f"account:{key_in(c, 'account', 2)}") as placed:
+        c.query("create table divisor (n int primary key); insert into divisor values (1);"
+                "create materialized view quotient with (incremental) as select 6 / n from divisor")
+        assert value(placed, "table quotient") == "6"
+        c.query("update divisor set n = 0")
+        wait_until(lambda: cells(c, "select name from rustdb_projections where state = 'failed'") == [["quotient"]],
+                   "the failure")
+        assert "55000" in refusal(placed.query, "table quotient")
+        c.query("update divisor set n = 2")
+        c.query("select rustdb_wait('quotient')")
+        assert value(placed, "table quotient") == "3"
+
+
 def analyze_reaches_the_sessions_of_all_groups():
     def is_described(session, n):
         return cells(session, """select s.n_distinct, e.n_distinct from pg_stats s join pg_stats_ext e using (tablename)
@@ -435,6 +450,7 @@ CASES = [changes_equal_those_of_a_plain_table, publications_work_in_both_orders,
          consumers_follow_transfers_and_moves, followers_read_one_snapshot_of_all_groups]
 if CHOSEN:
     CASES += [a_commit_does_not_overtake_a_part, a_follower_reads_home_beside_a_transaction_in_doubt,
-              analyze_reaches_the_sessions_of_all_groups, consumers_survive_failovers, planted_bugs_are_found]
+              analyze_reaches_the_sessions_of_all_groups, a_failed_projection_fails_the_sessions_of_all_groups,
+              consumers_survive_failovers, planted_bugs_are_found]
 with shards() as DB:
     tap.run(*(case for case in CASES if CHOSEN in ([], ["all"]) or case.__name__ in CHOSEN))

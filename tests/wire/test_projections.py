@@ -172,11 +172,63 @@ def an_error_stops_it() -> None:
     assert failure(c, "SELECT rustdb_wait('v')").startswith("55000")
     assert rows(c, "SELECT state, error FROM rustdb_projections") == ["failed|division by zero"]
     c.query("UPDATE t SET x = g + 1")
-    assert rows(c, "TABLE v") == ["1|60", "2|3", "3|2"] and state(c, "v") == ["failed"]
     c.query("REFRESH MATERIALIZED VIEW v; UPDATE t SET x = g + k; ")
     assert current(c, "v") == ["1|60", "2|30", "3|20"]
     c.query("CREATE UNIQUE INDEX ON v (\"?column?\"); UPDATE t SET x = g + 1")
     wait_until(lambda: state(c, "v") == ["failed"])
+
+
+def its_readers_fail_until_it_recovers() -> None:
+    c = fresh("CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT sum(60 / x) s FROM t;"
+              "CREATE MATERIALIZED VIEW above WITH (incremental) AS SELECT s + 1 s FROM v; CREATE VIEW w AS TABLE v;"
+              "CREATE FUNCTION f() RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN (TABLE v); END';"
+              "CREATE MATERIALIZED VIEW plain AS TABLE v")
+    c.query("PREPARE kept AS TABLE v")
+    readers = ("TABLE v", "TABLE above", "TABLE w", "SELECT f()", "EXECUTE kept", "COPY v TO STDOUT",
+               "REFRESH MATERIALIZED VIEW plain")
+    for sql in readers * 3:
+        c.query(sql)
+    with subscribers.live(server, "http/1.1", "TABLE v") as live:
+        live.reaches([{"s": 11}])
+        c.query("INSERT INTO t VALUES (4, 0, 0)")
+        assert live.failure() == "55000"
+    wait_until(lambda: state(c, "above") == ["failed"])
+    for sql in readers:
+        assert failure(c, sql).startswith("55000"), sql
+    earlier = server.connect()
+    earlier.query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM t")
+    c.query("UPDATE t SET x = 60 WHERE k = 4")
+    wait_until(lambda: state(c, "above") == ["active"])
+    assert rows(c, "TABLE above") == ["13"] and rows(c, "EXECUTE kept") == ["12"]
+    assert failure(earlier, "TABLE v").startswith("55000"), "its snapshot has the old rows"
+    earlier.close()
+    c.query("UPDATE t SET x = 0 WHERE k = 4")
+    assert failure(c, "SELECT rustdb_wait('above')").startswith("55000")
+    c.query("DELETE FROM t WHERE k = 4")
+    assert current(c, "above") == ["12"], "rustdb_wait does not wait for the backoff"
+
+
+def a_failure_outlasts_a_restart_and_then_ends() -> None:
+    with Server(sys.argv[1]) as s:
+        c = s.connect()
+        c.query("CREATE TABLE t (x int); CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT 6 / x FROM t")
+        c.query("INSERT INTO t VALUES (0)")
+        wait_until(lambda: state(c, "v") == ["failed"])
+        s.stop()
+        c = s.start().connect()
+        assert failure(c, "TABLE v").startswith("55000")
+        c.query("UPDATE t SET x = 2")
+        wait_until(lambda: state(c, "v") == ["active"])
+        assert rows(c, "TABLE v") == ["3"]
+
+
+def a_lasting_lack_of_resources_is_a_failure() -> None:
+    c = fresh("CREATE FUNCTION greedy(x int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS "
+              "'BEGIN IF x = 0 THEN RAISE out_of_memory; END IF; RETURN x; END';"
+              "CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT greedy(x) FROM t")
+    c.query("UPDATE t SET x = 0")
+    assert failure(c, "SELECT rustdb_wait('v')").startswith("55000")
+    assert failure(c, "TABLE v").startswith("55000")
 
 
 def it_has_its_owners_rights() -> None:
@@ -192,7 +244,9 @@ def it_has_its_owners_rights() -> None:
     c.query("REVOKE SELECT ON t FROM owner; INSERT INTO t VALUES (6, 6, 6)")
     wait_until(lambda: rows(owner, "SELECT error FROM rustdb_projections") == ["permission denied for table t"])
     assert rows(stranger, "SELECT state, error FROM rustdb_projections") == ["failed|NULL"]
-    assert rows(owner, "TABLE v") == ["1|10", "3|1"]
+    assert failure(owner, "TABLE v").startswith("55000")
+    c.query("GRANT SELECT ON t TO owner")
+    assert current(owner, "v") == ["1|10", "3|1", "6|6"]
 
 
 def its_functions_stay_their_owners() -> None:
@@ -208,6 +262,23 @@ def its_functions_stay_their_owners() -> None:
         CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT who(k) FROM t WHERE k > 3""")
     c.query("INSERT INTO t VALUES (4)")
     assert current(author, "v") == ["author false"]
+
+
+def it_follows_the_functions_that_its_functions_call() -> None:
+    def define(name: str, factor: int) -> str:
+        return (f"CREATE OR REPLACE FUNCTION {name}(a int, b int) RETURNS int IMMUTABLE LANGUAGE plpgsql "
+                f"AS 'BEGIN RETURN a * {factor}; END';")
+    names = ("deep", 'apart."Odd"', "behind_operator")
+    c = fresh("CREATE SCHEMA apart;" + "".join(define(name, 1) for name in names) + """
+        CREATE OPERATOR ### (leftarg = int, rightarg = int, function = behind_operator);
+        CREATE FUNCTION middle(a int) RETURNS int IMMUTABLE LANGUAGE sql RETURN deep(a, 0);
+        CREATE FUNCTION top(a int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+            AS 'BEGIN RETURN CASE WHEN a < 0 THEN top(-a) ELSE MIDDLE (a) + apart."Odd"(a, 0) + (a ### 0) END; END';
+        CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT sum(top(x)) FROM t""")
+    for name in names:
+        c.query(define(name, 7) + "UPDATE t SET x = x + 1 WHERE k = 1")
+        assert current(c, "v") == rows(c, "SELECT sum(top(x)) FROM t"), name
+    c.query("DROP SCHEMA apart CASCADE")
 
 
 def changes_beyond_memory() -> None:
@@ -428,6 +499,8 @@ def the_manual_is_true() -> None:
 with Server(sys.argv[1], "--set", "autovacuum=off") as server:
     tap.run(follows_without_being_asked, refusals_name_the_construct, its_own_transaction_counts_once,
             writers_never_wait_for_it, refresh_and_options, definitions_of_its_sources, an_error_stops_it,
+            its_readers_fail_until_it_recovers, a_failure_outlasts_a_restart_and_then_ends,
+            a_lasting_lack_of_resources_is_a_failure, it_follows_the_functions_that_its_functions_call,
             it_has_its_owners_rights, its_functions_stay_their_owners, changes_beyond_memory,
             values_of_many_types_are_found_again, its_cost_follows_the_change, one_over_another,
             dumps_and_copies, restarts_and_a_lost_place, embedded_and_checked,

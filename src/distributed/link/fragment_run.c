@@ -3,6 +3,7 @@
  */
 #include "distributed/link/fragment_run.h"
 
+#include "session/feed/projection_reads.h"
 #include "session/planning.h"
 
 enum { INPUTS_ARENA_BYTES = 512, SCRATCH_BYTES = 2048 };
@@ -126,6 +127,7 @@ static bool needs_special_plan(const FragmentRun *r)
 static Status begin(FragmentRun *r)
 {
     Session *s = r->session;
+    TRY(projections_require_maintained(s, r->logical)); /* Only the group with their rows knows their state. */
     ExecEnv env = session_exec_env(s);
     env.triggers = s->own->frame->options.without_triggers ? NULL : env.triggers;
     env.params = r->params;

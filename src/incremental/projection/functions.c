@@ -4,6 +4,7 @@
 #include "catalog/shard/whole.h"
 #include "incremental/projection/projection_int.h"
 #include "session/engine/paused_work.h"
+#include "session/feed/projection_reads.h"
 #include "session/replica/replica_int.h"
 #include "txn/shared/align.h"
 
@@ -49,36 +50,18 @@ static bool is_paused(const Session *s, Oid view)
 
 /* ---- rustdb_wait ---- */
 
-static Status refuse_paused(Session *s, const CatRelation *rel)
-{
-    const Status st =
-        err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "materialized view \"%s\" is paused", rel->name);
-    if (crash_watch_pauses_all(s->engine->crash_watch)) {
-        err_detail(&s->error, "The server runs in safe mode.");
-    } else {
-        err_detail(&s->error, "Its maintenance was running at two crashes in a row.");
-        err_hint(&s->error, "An administrator can call rustdb_resume_work().");
-    }
-    return st;
-}
-
-static Status check_maintained(Session *s, const CatRelation *rel)
+static Status check_is_running(Session *s, const CatRelation *rel)
 {
     CatProjection p = {0};
     TRY(catalog_projection(&s->cx, &s->view, rel->oid, &p));
     if (p.view == 0) {
         return err_set(&s->error, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an incremental materialized view", rel->name);
     }
-    if (rel->populated && p.error.p == NULL) {
-        return is_paused(s, rel->oid) ? refuse_paused(s, rel) : ST_OK;
-    }
-    const Status st = ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
     if (rel->populated) {
-        (void)err_set(&s->error, st, "materialized view \"%s\" is not maintained since an error", rel->name);
-        err_detail(&s->error, "The view rustdb_projections shows the error.");
-    } else {
-        (void)err_set(&s->error, st, "materialized view \"%s\" has not been populated", rel->name);
+        return projection_require_unpaused(s, rel);
     }
+    const Status st = err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "materialized view \"%s\" has not been populated", rel->name);
     err_hint(&s->error, "Use the REFRESH MATERIALIZED VIEW command.");
     return st;
 }
@@ -130,7 +113,7 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
     CatProjection p = {0};
     Standing standing = {0};
     TRY(depth < DELTA_LEAVES_MAX ? ST_OK : err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL));
-    TRY(check_maintained(s, rel));
+    TRY(check_is_running(s, rel));
     TRY(txn_await_event_parts(&s->cx, s->engine->txns));
     TRY(wait_for_sources(s, rel->oid, depth));
     const Lsn wanted = feed_last_position(engine_feed(s->engine));
@@ -138,10 +121,11 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
     /* To start capture again, the worker waits for all writers of the tables. */
     const bool blocks = blocks_worker(s, &p) || (!standing.is_held && txn_id(s->txn).v != 0);
     if (!blocks) {
-        TRY(projections_await(s, rel->oid));
-        TRY(check_maintained(s, rel));
+        TRY(projections_await(s, rel->oid)); /* A projection that has failed is tried again. */
+        TRY(check_is_running(s, rel));
         TRY(find_standing(s, rel->oid, &p, &standing));
     }
+    TRY(projection_require_unfailed(s, rel));
     const bool lacks_commit = standing.missed.position.v != LSN_NONE.v && lsn_le(standing.missed.position, wanted);
     if (!lacks_commit && (standing.is_held || !blocks)) {
         return ST_OK;

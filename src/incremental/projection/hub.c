@@ -12,6 +12,8 @@
 
 /* Commits accumulate during the pause between two passes, so one pass applies many transactions of a busy table. */
 enum { PASS_PAUSE_US = 5000, RETRY_PAUSE_US = 25000, RETRY_DOUBLINGS_MAX = 9, POLL_US = 20000 };
+/* So many failures in a row take about six seconds. */
+enum { OVERDUE_FAILURES = 7 };
 
 static uint64_t key_of(Oid database, Oid view)
 {
@@ -96,7 +98,13 @@ bool hub_take(ProjectionHub *hub, int64_t patience_us, HubJob *out_job)
         int64_t wake_us = deadline_us;
         HubEntry *entry = dequeue_locked(hub, now_us, &wake_us);
         if (entry != NULL) {
-            *out_job = (HubJob){entry, entry->creator, entry->is_thorough, ++hub->clock, now_us};
+            *out_job = (HubJob){.entry = entry,
+                                .creator = entry->creator,
+                                .is_thorough = entry->is_thorough,
+                                .is_overdue = entry->n_failures >= OVERDUE_FAILURES,
+                                .clock = ++hub->clock,
+                                .started_us = now_us};
+            entry->not_before_us = now_us; /* so that hub_back_off notices a demand */
             entry->is_due = entry->is_thorough = false;
             entry->is_running = true;
             break;
@@ -133,7 +141,7 @@ void hub_finish(const HubJob *job, Lsn position)
     }
     mutex_lock(&hub->mutex);
     entry->served = job->is_thorough ? job->clock : entry->served;
-    entry->n_failures = 0;
+    entry->n_failures = entry->n_errors = 0;
     entry->behind_since_us = entry->is_due ? job->started_us : 0;
     end_job_locked(entry, PASS_PAUSE_US);
     mutex_unlock(&hub->mutex);
@@ -151,6 +159,25 @@ unsigned hub_retry(const HubJob *job, bool was_locked_out)
     entry->is_thorough = true;
     mutex_unlock(&hub->mutex);
     return n;
+}
+
+void hub_back_off(const HubJob *job)
+{
+    static const int64_t pause_us_max = INT64_C(3600) * 1000 * 1000;
+    HubEntry *entry = job->entry;
+    ProjectionHub *hub = entry->hub;
+    const int64_t took_us = MAX(os_monotonic_us() - job->started_us, (int64_t)RETRY_PAUSE_US);
+    mutex_lock(&hub->mutex);
+    const bool is_demanded = entry->not_before_us == 0;
+    entry->served = job->is_thorough ? job->clock : entry->served;
+    entry->n_failures = 0;
+    entry->n_errors += entry->n_errors < RETRY_DOUBLINGS_MAX;
+    entry->is_due = true;
+    entry->is_thorough = false; /* or end_job_locked would not pause */
+    end_job_locked(entry, is_demanded ? 0 : MIN(took_us << entry->n_errors, pause_us_max));
+    entry->is_thorough = true;
+    mutex_unlock(&hub->mutex);
+    signal_word(&hub->progress, UINT_MAX);
 }
 
 void hub_put_off(const HubJob *job)

@@ -23,7 +23,8 @@ typedef struct HubEntry {
     bool is_thorough;        /* projection_pass */
     int64_t not_before_us;   /* monotonic */
     int64_t behind_since_us; /* 0: it has caught up */
-    unsigned n_failures;     /* in a row */
+    unsigned n_failures;     /* passes in a row that did not commit */
+    unsigned n_errors;       /* passes in a row that left the projection failed */
     uint64_t served;         /* ProjectionHub.clock at the start of its last thorough pass that has committed */
 } HubEntry;
 
@@ -56,7 +57,7 @@ struct ProjectionHub {
 typedef struct HubJob {
     HubEntry *entry; /* NULL: nothing is due */
     TxnId creator;
-    bool is_thorough;
+    bool is_thorough, is_overdue; /* projection_pass */
     uint64_t clock;
     int64_t started_us;
 } HubJob;
@@ -71,6 +72,11 @@ void hub_finish(const HubJob *job, Lsn position);
  * the number of consecutive failures.
  */
 unsigned hub_retry(const HubJob *job, bool was_locked_out);
+/*
+ * Ends a job whose pass has left the projection failed, and schedules another attempt. The pause is a multiple of the
+ * time that this one took, and doubles each time. projections_note ends it.
+ */
+void hub_back_off(const HubJob *job);
 /* Ends the job of a paused projection and schedules another pass in two seconds, since a session of any group can
  * resume it. */
 void hub_put_off(const HubJob *job);

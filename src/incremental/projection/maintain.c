@@ -30,6 +30,7 @@ typedef struct Work {
     const CatRelation *view;
     CatProjection stored;
     Pass *pass;
+    bool is_overdue; /* projection_pass */
     /* Within the frame: */
     DeltaShape *shape;
     uint64_t functions; /* a hash of the definitions of the users' functions that it calls */
@@ -182,28 +183,6 @@ typedef struct FunctionWalk {
     bool may_be_corrected; /* releases before format 6 may have stored other results */
 } FunctionWalk;
 
-static Status stamp_function(Work *w, Oid function)
-{
-    static const unsigned texts[] = {pg_proc_prosrc, pg_proc_prosqlbody, pg_proc_proconfig};
-    Session *s = w->session;
-    const HeapValue key = cat_oid(function);
-    CatRow row = {0};
-    TRY(cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row));
-    if (row.values == NULL) {
-        return ST_OK;
-    }
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        const HeapValue *value = &row.values[texts[i]];
-        const Str text = value->state == HEAP_PRESENT ? cat_get_str(value) : (Str){0};
-        for (size_t at = 0; at < text.len; at++) {
-            w->functions = mix64(w->functions ^ (uint8_t)text.p[at]);
-        }
-        w->functions = mix64(w->functions + 1);
-    }
-    w->functions = mix64(w->functions ^ row.values[pg_proc_proisstrict].u8);
-    return ST_OK;
-}
-
 static bool names_search_object(const Expr *e)
 {
     return e->type.oid == OID_REGCONFIG || e->type.oid == OID_REGDICTIONARY;
@@ -225,7 +204,8 @@ static ExprVisit stamp_call(void *arg, const Expr *e)
         walk->work->functions = mix64(walk->work->functions + 1);
     }
     if (u != NULL && walk->failed == ST_OK) {
-        walk->failed = stamp_function(walk->work, u->quantified != NULL ? u->quantified->oid : u->row.oid);
+        walk->failed = function_stamp(walk->work->session, u->quantified != NULL ? u->quantified->oid : u->row.oid,
+                                      &walk->work->functions);
     }
     walk->may_be_corrected |=
         e->kind == EXPR_COLLATE || u != NULL || builtin_may_be_corrected(&walk->work->session->cx, e);
@@ -494,11 +474,15 @@ Status projection_fill(Session *s, Oid view, uint64_t *out_rows)
 
 /* ---- a worker's pass ---- */
 
-/* Classes 40, 53, 57, 58 and 72 say nothing about the projection itself, nor does a lock or a read-only engine. */
-static bool is_transient(Status st)
+/*
+ * A lock, an interrupt or a read-only engine says nothing about the projection itself. Neither do the classes 40, 53,
+ * 57, 58 and 72, unless they last.
+ */
+static bool is_transient(const Work *w, Status st)
 {
     static const char classes[][3] = {"40", "53", "57", "58", "72"};
-    for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
+    const bool lasts = w->is_overdue || w->stored.error.p != NULL;
+    for (size_t i = 0; !lasts && i < ARRAY_LEN(classes); i++) {
         if (strncmp(status_sqlstate(st), classes[i], 2) == 0) {
             return st != ST_CONFIGURATION_LIMIT;
         }
@@ -506,23 +490,51 @@ static bool is_transient(Status st)
     return !delta_may_refill(st) || st == ST_READ_ONLY_SQL_TRANSACTION;
 }
 
+/* The commit counts as DDL, so the projections and live queries that read the view look at it again. */
+static Status announce_state(Work *w)
+{
+    Session *s = w->session;
+    TRY(catalog_touch_relation(&s->cx, &s->view, w->view->oid));
+    session_note_catalog_changes(s);
+    return ST_OK;
+}
+
+/*
+ * The next attempt computes all rows, and needs no event. But the consumer stays: to start another, the worker would
+ * have to wait for all writers of the tables.
+ */
+static Status pass_over_events(Work *w)
+{
+    FeedConsumer *c = w->pass->consumer;
+    if (held_position(c).v == LSN_NONE.v || feed_consumer_is_lost(c)) {
+        return drop_consumer(w);
+    }
+    w->pass->position = lsn_max(held_position(c), feed_last_position(engine_feed(w->session->engine)));
+    return ST_OK;
+}
+
 static Status mark_failed(Work *w, Status cause)
 {
     Session *s = w->session;
+    const bool had_failed = w->stored.error.p != NULL;
     (void)err_set(&s->error, cause, NULL); /* if none is recorded */
     frame_name_types(s);
     const char *message = arena_strdup(s->cx.arena, s->error.message);
-    log_line(s->engine->log, LOG_WARNING, "projection \"%s\" has stopped: %s", w->view->name, s->error.message);
     err_clear(&s->error);
     TRY(message != NULL ? ST_OK : ctx_nomem(&s->cx, ERROR_TEXT_BYTES));
-    if (projection_is_held_by(&w->stored, w->pass->consumer)) {
-        w->stored.position = lsn_max(w->stored.position, held_position(w->pass->consumer));
+    w->pass->outcome = had_failed ? PASS_FAILED_AGAIN : PASS_FAILED;
+    w->pass->n_rows = 0;
+    if (!had_failed || !str_eq(w->stored.error, str_from(message))) {
+        log_line(s->engine->log, LOG_WARNING, "projection \"%s\" has stopped: %s", w->view->name, message);
+        if (projection_is_held_by(&w->stored, w->pass->consumer)) {
+            w->stored.position = lsn_max(w->stored.position, held_position(w->pass->consumer));
+        }
+        w->stored.error = str_from(message);
+        w->stored.stamp = 0;
+        TRY(catalog_set_projection(&s->cx, &s->view, &w->stored));
     }
-    w->stored.error = str_from(message);
-    w->stored.stamp = 0;
-    w->pass->outcome = PASS_FAILED;
-    TRY(catalog_set_projection(&s->cx, &s->view, &w->stored));
-    return drop_consumer(w);
+    TRY(had_failed ? ST_OK : announce_state(w));
+    return pass_over_events(w);
 }
 
 /*
@@ -559,7 +571,7 @@ static Status maintain(Work *w)
 {
     Session *s = w->session;
     TRY(catalog_projection(&s->cx, &s->view, w->view->oid, &w->stored));
-    if (w->stored.view == 0 || !w->view->populated || w->stored.error.p != NULL) {
+    if (w->stored.view == 0 || !w->view->populated) {
         w->pass->outcome = PASS_ABSENT;
         return drop_consumer(w);
     }
@@ -571,7 +583,14 @@ static Status maintain(Work *w)
         err_clear(&s->error);
         st = in_frame(w, fill, true);
     }
-    return st == ST_OK ? audit_pass(w) : is_transient(st) ? st : mark_failed(w, st);
+    if (st != ST_OK) {
+        return is_transient(w, st) ? st : mark_failed(w, st);
+    }
+    if (w->stored.error.p != NULL) {
+        log_line(s->engine->log, LOG_INFO, "projection \"%s\" has recovered", w->view->name);
+        TRY(announce_state(w));
+    }
+    return audit_pass(w);
 }
 
 /* Most commits concern other tables. Passing over those takes no lock and writes nothing. */
@@ -590,7 +609,7 @@ static Status skip_commits(Session *s, Pass *pass, bool *out_is_current)
     return st;
 }
 
-Status projection_pass(Session *s, Oid view, bool is_thorough, Pass *out_pass)
+Status projection_pass(Session *s, Oid view, bool is_thorough, bool is_overdue, Pass *out_pass)
 {
     CatRelation *rel = NULL;
     bool is_current = false;
@@ -616,7 +635,7 @@ Status projection_pass(Session *s, Oid view, bool is_thorough, Pass *out_pass)
     }
     TRY(st);
     out_pass->consumer = projection_consumer(s->engine, s->view.database, view);
-    st = maintain(&(Work){.session = s, .view = rel, .pass = out_pass});
+    st = maintain(&(Work){.session = s, .view = rel, .pass = out_pass, .is_overdue = is_overdue});
     catalog_release(rel);
     return st;
 }

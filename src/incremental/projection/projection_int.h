@@ -46,6 +46,11 @@ STATUS view_rows_change(ViewRows *rows, const RowMap *change);
 /* Deletes all rows and all state. */
 STATUS view_rows_clear(ViewRows *rows);
 
+/* ---- function_stamp.c ---- */
+
+/* Mixes the definition of a user's function into the hash, and those of the users' functions that its body names. */
+STATUS function_stamp(Session *s, Oid function, uint64_t *io_hash);
+
 /* ---- maintain.c ---- */
 
 /* Returns a new reference to the consumer of a projection, or NULL. */
@@ -60,20 +65,22 @@ typedef enum PassOutcome {
     PASS_UPDATED,
     PASS_REBUILT,
     PASS_FAILED,
+    PASS_FAILED_AGAIN,
     PASS_ABSENT,
     PASS_PAUSED
 } PassOutcome;
 typedef struct Pass {
-    PassOutcome outcome;    /* PASS_ABSENT: the view does not exist, is not maintained, or had failed before */
+    PassOutcome outcome;    /* PASS_ABSENT: the view does not exist, or is not maintained */
     FeedConsumer *consumer; /* a reference, also after a failure; NULL = none */
     Lsn position;           /* to which it may advance after the commit */
     uint64_t n_rows;        /* that were added or removed */
 } Pass;
 /*
  * Brings a projection up to date in the session's transaction, or marks it as failed. Unless `is_thorough`, it looks at
- * the query only if there are events. It fails for what is worth another try: locks, interrupts, lack of resources.
+ * the query only if there are events. It fails for what is worth another try: locks, interrupts and, unless
+ * `is_overdue`, a lack of resources.
  */
-STATUS projection_pass(Session *s, Oid view, bool is_thorough, Pass *out_pass);
+STATUS projection_pass(Session *s, Oid view, bool is_thorough, bool is_overdue, Pass *out_pass);
 
 /* ---- hub.c ---- */
 

@@ -57,7 +57,7 @@ static Status pass_in_transaction(Session *s, const HubJob *job, Pass *pass)
 {
     TRY(session_begin_read_committed(s));
     TRY(block_statement(s, NULL));
-    return projection_pass(s, job->entry->view, job->is_thorough, pass);
+    return projection_pass(s, job->entry->view, job->is_thorough, job->is_overdue, pass);
 }
 
 static Status run_pass(Ctx *cx, Session *s, const HubJob *job, Pass *pass)
@@ -105,12 +105,16 @@ static void conclude(ProjectionHub *hub, const HubJob *job, const Pass *pass, bo
         hub_put_off(job);
         return;
     }
-    if (pass->outcome == PASS_FAILED || (pass->outcome == PASS_ABSENT && !may_appear)) {
+    if (pass->outcome == PASS_ABSENT && !may_appear) {
         hub_retire(job);
         return;
     }
     if (pass->consumer != NULL) {
         feed_consumer_advance(pass->consumer, pass->position);
+    }
+    if (pass->outcome == PASS_FAILED || pass->outcome == PASS_FAILED_AGAIN) {
+        hub_back_off(job);
+        return;
     }
     if (pass->n_rows > 0) { /* Consumers of the view's own events are woken only when those events are durable. */
         wal_request(engine_store(hub->engine), feed_last_position(engine_feed(hub->engine)));

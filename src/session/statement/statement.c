@@ -22,6 +22,7 @@
 #include "parse/parse.h"
 #include "plan/shard/split.h"
 #include "session/cluster/distribution.h"
+#include "session/feed/projection_reads.h"
 #include "session/statement/direct.h"
 #include "session/plan_cache/plan_tables.h"
 #include "session/plan_cache/validation.h"
@@ -1005,14 +1006,18 @@ Status plan_may_run(Session *s, Plan *p)
     }
     TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
     if (LIKELY(p->rights_serial == s->own->names.rights_serial)) {
-        return ST_OK;
+        return UNLIKELY(p->reads_matview) ? projections_require_maintained(s, l) : ST_OK;
     }
     CatReadSet *reads = catalog_record_reads(&s->view, &p->reads);
     const Status st = check_relations(s, l);
     catalog_record_reads(&s->view, reads);
     TRY(st);
     p->rights_serial = s->own->names.rights_serial;
-    return ST_OK;
+    p->reads_matview = false;
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        p->reads_matview |= l->relations[i]->kind == 'm';
+    }
+    return p->reads_matview ? projections_require_maintained(s, l) : ST_OK;
 }
 
 static PlanFor kept_use(const Statement *st)

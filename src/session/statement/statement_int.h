@@ -195,6 +195,7 @@ struct Plan {
     LIST_ENTRY(Plan) in_statement;
     uint64_t inactive_key;
     uint64_t names_valid_at; /* CatReadSet.valid_at when its names last meant what they would in a new plan */
+    bool reads_matview;      /* known once rights_serial is set */
     uint64_t rights_serial;  /* of SessionNames, when the role was last found to be allowed what it does; 0 = never */
 };
 
