@@ -103,7 +103,7 @@ WalPlace archive_state_hold_all(Store *s);
 /* Begins a new history if a single server's directory is not the one that copy_record_directory has recorded. */
 STATUS copy_check_directory(Ctx *cx, Store *s);
 /* Records that this directory archives the store's history. Returns false if that fails, as on a full disk. */
-MUST_CHECK bool copy_record_directory(Ctx *cx, Store *s);
+bool copy_record_directory(Ctx *cx, Store *s);
 /* Begins a new history at the end of the archived WAL of a single server, and logs `reason`. */
 STATUS copy_begin_history(Ctx *cx, Store *s, const char *reason);
 
