@@ -136,6 +136,8 @@ static void note_parameter(Client *c, Str body)
     const Str name = message_string(&body), value = message_string(&body);
     if (str_eq(name, STR_LIT("server_version"))) {
         c->version = (int)strtol(value.p, NULL, 10);
+    } else if (str_eq(name, STR_LIT("server_encoding"))) {
+        (void)snprintf(c->server_encoding, sizeof c->server_encoding, "%.*s", (int)value.len, value.p);
     } else if (str_eq(name, STR_LIT("DateStyle"))) {
         (void)snprintf(c->date_style, sizeof c->date_style, "%.*s", (int)value.len, value.p);
     } else if (str_eq(name, STR_LIT("IntervalStyle"))) {

@@ -17,6 +17,7 @@ typedef struct Client {
     char state;  /* of the last ReadyForQuery: 'I', 'T', 'E' */
     int version; /* the major number of server_version */
     char date_style[sizeof "Postgres, MDY"], interval_style[sizeof "postgres_verbose"]; /* as last reported */
+    char server_encoding[sizeof "SHIFT_JIS_2004"];
     bool has_used_password; /* the server has asked for it */
 
     /* If the caller sets it, query.h converts statements to it, and the rows of client_query from it. */

@@ -8,6 +8,7 @@
 #include "base/minmax.h"
 #include "client/client_int.h"
 #include "os/net/socket.h"
+#include "os/net/owner.h"
 
 enum { PROTOCOL = 3 << 16, MD5_BYTES = 16, MD5_TEXT_BYTES = 2 * MD5_BYTES + 1, MD5_SALT_BYTES = 4 };
 
@@ -262,6 +263,11 @@ static Status begin(Login *l, bool encrypted, Error *err)
     l->bound = false;
     l->state = LOGIN_BEGUN;
     TRY(stream_open(&c->target, encrypted, c->budget, err, &l->refused, &c->stream));
+    NetAddr reached;
+    /* A cancel must go to the same address, whatever the name resolves to by then. A NetAddr has no IPv6 zone. */
+    if (strchr(target_address(&c->target), '%') == NULL && net_remote_addr(c->stream.fd, &reached)) {
+        net_addr_text(&reached, c->target.address);
+    }
     /* A person at a shell can give up waiting for a silent server; a program cannot. */
     c->stream.wait_ms = c->target.ask_password != NULL ? -1 : c->target.info->timeout_ms;
     const Status st = exchange(l, err);

@@ -370,18 +370,53 @@ static Status open_error(Copy *c, Status st)
     return st;
 }
 
-static Status read_file(Copy *c, File *f, char *portion)
+Status copy_open_source(Copy *c, int *out_fd)
 {
-    uint64_t size;
-    TRY(file_size(f, &c->s->error, &size));
-    c->progress.bytes_total = size;
-    for (uint64_t at = 0; at < size;) {
-        size_t n = size - at < FILE_PORTION_BYTES ? (size_t)(size - at) : FILE_PORTION_BYTES;
-        TRY(file_read(f, portion, n, at, &c->s->error));
-        TRY(copy_write(c, portion, n));
-        at += n;
+    UserFile file = {0};
+    Error cause;
+    /* Reading a pipe or a device could wait for ever, beyond the reach of a cancel. */
+    if (strcmp(c->file, "/dev/null") != 0 && user_file_stat(c->file, NULL, &file) == ST_WRONG_OBJECT_TYPE) {
+        return fail(c, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a regular file", c->file);
     }
-    return copy_finish(c);
+    if (file.is_folder) {
+        return fail(c, ST_WRONG_OBJECT_TYPE, "\"%s\" is a directory", c->file);
+    }
+    err_clear(&cause);
+    c->progress.bytes_total = file.bytes;
+    const Status st = user_file_open(c->file, &cause, out_fd);
+    return st == ST_OK ? st : fail(c, st, "could not open file \"%s\" for reading: %s", c->file, cause.message);
+}
+
+Status copy_read_source(Copy *c, int fd, char *portion, size_t room, size_t *out_bytes)
+{
+    Error cause;
+    err_clear(&cause);
+    TRY(ctx_poll(&c->s->cx));
+    const Status st = user_file_read_next(fd, portion, room, &cause, out_bytes);
+    return st == ST_OK ? st : fail(c, st, "could not read from file \"%s\": %s", c->file, cause.message);
+}
+
+static Status read_portions(Copy *c, int fd, char *portion)
+{
+    for (size_t n = 0;;) {
+        TRY(copy_read_source(c, fd, portion, FILE_PORTION_BYTES, &n));
+        if (n == 0) {
+            return copy_finish(c);
+        }
+        TRY(copy_write(c, portion, n));
+    }
+}
+
+static Status read_file(Copy *c, char *portion)
+{
+    int fd = -1;
+    Status st = copy_open_source(c, &fd);
+    if (st != ST_OK) {
+        return open_error(c, st);
+    }
+    st = read_portions(c, fd, portion);
+    user_file_close(fd);
+    return st;
 }
 
 /* Rows are gathered in the portion; one that is longer goes out by itself. */
@@ -410,7 +445,6 @@ static Status write_file(Copy *c, File *f, char *portion)
     return ST_OK;
 }
 
-/* Relative paths are of the server's folder; PostgreSQL allows them for reading. */
 static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
 {
     const char *slash = strrchr(c->file, '/');
@@ -419,31 +453,6 @@ static Status open_folder(Copy *c, const char **out_name, Vfs **out_vfs)
     *out_name = slash == NULL ? c->file : slash + 1;
     return folder != NULL ? vfs_open_dir(c->s->cx.budget, folder, false, &c->s->error, out_vfs)
                           : ctx_nomem(&c->s->cx, len);
-}
-
-/* A source is read up to its size, which a pipe or a device does not have. Opening a pipe could not be cancelled either. */
-static Status check_source(Copy *c)
-{
-    UserFile file;
-    if (strcmp(c->file, "/dev/null") != 0 && user_file_stat(c->file, NULL, &file) == ST_WRONG_OBJECT_TYPE) {
-        return fail(c, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a regular file", c->file);
-    }
-    return ST_OK;
-}
-
-Status copy_open_source(Copy *c, Vfs **out_folder, File **out_file)
-{
-    const char *name = "";
-    TRY(check_source(c));
-    Status st = open_folder(c, &name, out_folder);
-    if (st == ST_OK) {
-        st = vfs_open(*out_folder, name, FILE_READONLY, &c->s->error, out_file);
-    }
-    if (st != ST_FILE_NOT_FOUND) {
-        return st;
-    }
-    err_clear(&c->s->error);
-    return fail(c, st, "could not open file \"%s\" for reading: No such file or directory", c->file);
 }
 
 /*
@@ -455,7 +464,7 @@ static Status name_draft(Copy *c, const char **out_draft)
     char target[PATH_MAX];
     UserFile file;
     uint64_t number;
-    if (c->from || (c->o.format != COPY_PARQUET && !plan_logical(c->plan)->reads_source) ||
+    if ((c->o.format != COPY_PARQUET && !plan_logical(c->plan)->reads_source) ||
         user_file_stat(c->file, NULL, &file) == ST_WRONG_OBJECT_TYPE) {
         return ST_OK;
     }
@@ -473,31 +482,20 @@ static Status write_draft(Copy *c, Vfs *vfs, File *f, char *portion, const char 
     return vfs_rename(vfs, draft, name, &c->s->error);
 }
 
-Status copy_run(Copy *c)
+static Status replace_file(Copy *c, char *portion)
 {
-    if (c->from && c->o.format == COPY_PARQUET) {
-        return copy_finish(c);
-    }
-    Budget *budget = c->s->cx.budget;
     Vfs *vfs = NULL;
     File *f = NULL;
     const char *name = "", *draft = NULL;
-    if (c->from) {
-        TRY(check_source(c));
-    }
     TRY(name_draft(c, &draft));
-    char *portion = mem_alloc(budget, FILE_PORTION_BYTES);
-    Status st = portion != NULL ? open_folder(c, &name, &vfs) : ctx_nomem(&c->s->cx, FILE_PORTION_BYTES);
+    Status st = open_folder(c, &name, &vfs);
     if (st == ST_OK) {
-        st = vfs_open(vfs, draft != NULL ? draft : name, c->from ? FILE_READONLY : FILE_CREATE, &c->s->error, &f);
+        st = vfs_open(vfs, draft != NULL ? draft : name, FILE_CREATE, &c->s->error, &f);
     }
-    if (f == NULL && portion != NULL) {
+    if (st != ST_OK) {
         st = open_error(c, st);
-    }
-    if (st == ST_OK) {
-        st = c->from         ? read_file(c, f, portion)
-             : draft != NULL ? write_draft(c, vfs, f, portion, draft, name)
-                             : write_file(c, f, portion);
+    } else {
+        st = draft != NULL ? write_draft(c, vfs, f, portion, draft, name) : write_file(c, f, portion);
     }
     if (st != ST_OK && f != NULL && draft != NULL) {
         (void)!vfs_unlink(vfs, draft, NULL);
@@ -508,7 +506,21 @@ Status copy_run(Copy *c)
     if (vfs != NULL) {
         vfs_free(vfs);
     }
-    mem_free(budget, portion, portion != NULL ? FILE_PORTION_BYTES : 0);
+    return st;
+}
+
+Status copy_run(Copy *c)
+{
+    if (c->from && c->o.format == COPY_PARQUET) {
+        return copy_finish(c);
+    }
+    Budget *budget = c->s->cx.budget;
+    char *portion = mem_alloc(budget, FILE_PORTION_BYTES);
+    if (portion == NULL) {
+        return ctx_nomem(&c->s->cx, FILE_PORTION_BYTES);
+    }
+    const Status st = c->from ? read_file(c, portion) : replace_file(c, portion);
+    mem_free(budget, portion, FILE_PORTION_BYTES);
     return st;
 }
 

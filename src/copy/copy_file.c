@@ -6,15 +6,14 @@
 #include "copy/copy_file.h"
 
 #include "copy/copy_int.h"
+#include "os/user_file.h"
 
 enum { PORTION_BYTES = 64 * 1024, ARENA_BYTES = 4096 };
 
 struct CopyFile {
     Copy copy;
     Arena arena; /* in the place of the statement's */
-    Vfs *folder;
-    File *file;
-    uint64_t at, bytes;
+    int fd;      /* -1 = not open */
     bool has_all_bytes, has_ended;
     char portion[PORTION_BYTES];
 };
@@ -81,7 +80,7 @@ static Status read_columns(Copy *c, const CopyFileSpec *spec)
                                      .type = given->type,
                                      .flags = (uint8_t)((given->force_not_null ? COPY_FORCE_NOT_NULL : 0) |
                                                         (given->force_null ? COPY_FORCE_NULL : 0) |
-                                                        (given->is_wanted ? 0 : COPY_UNWANTED))};
+                                                        (given->is_wanted || c->o.ignore_errors ? 0 : COPY_UNWANTED))};
     }
     return ST_OK;
 }
@@ -92,8 +91,7 @@ static Status open_file(CopyFile *f, const CopyFileSpec *spec)
     TRY(read_options(c->s, spec->options, &c->o));
     TRY(read_columns(c, spec));
     copy_init_converter(c);
-    TRY(copy_open_source(c, &f->folder, &f->file));
-    TRY(file_size(f->file, &c->s->error, &f->bytes));
+    TRY(copy_open_source(c, &f->fd));
     return copy_from_open(c);
 }
 
@@ -104,6 +102,7 @@ Status copy_file_open(Session *s, const CopyFileSpec *spec, CopyFile **out_file)
     if (f == NULL) {
         return ctx_nomem(&s->cx, sizeof *f);
     }
+    f->fd = -1;
     f->copy = (Copy){.s = s, .table = spec->table, .file = spec->path, .from = true, .env = session_exec_env(s)};
     f->copy.env.vector_size = spec->chunk_rows;
     copy_init_buffers(&f->copy);
@@ -124,11 +123,8 @@ void copy_file_close(CopyFile *f)
     if (f == NULL) {
         return;
     }
-    if (f->file != NULL) {
-        file_close(f->file);
-    }
-    if (f->folder != NULL) {
-        vfs_free(f->folder);
+    if (f->fd >= 0) {
+        user_file_close(f->fd);
     }
     copy_from_done(&f->copy);
     converter_done(&f->copy.converter);
@@ -142,13 +138,9 @@ void copy_file_close(CopyFile *f)
 static Status read_portion(CopyFile *f)
 {
     Copy *c = &f->copy;
-    const size_t n = f->bytes - f->at < PORTION_BYTES ? (size_t)(f->bytes - f->at) : PORTION_BYTES;
-    TRY(ctx_poll(&c->s->cx));
-    if (n > 0) {
-        TRY(file_read(f->file, f->portion, n, f->at, &c->s->error));
-    }
-    f->at += n;
-    f->has_all_bytes = f->at == f->bytes;
+    size_t n = 0;
+    TRY(copy_read_source(c, f->fd, f->portion, PORTION_BYTES, &n));
+    f->has_all_bytes = n == 0;
     return copy_buffer_portion(c, (Str){f->portion, n}, f->has_all_bytes);
 }
 

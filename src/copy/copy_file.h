@@ -13,7 +13,7 @@
 typedef struct CopyFileColumn {
     const char *name;
     ValueType type;
-    bool is_wanted; /* otherwise a field of text or CSV is not converted, and reads as NULL */
+    bool is_wanted; /* otherwise a field of text or CSV is converted only if an error would skip its line */
     bool force_not_null, force_null;
 } CopyFileColumn;
 
@@ -30,7 +30,7 @@ typedef struct CopyFile CopyFile;
 
 /* Fails as COPY FROM would with these options. The format parquet and the option DEFAULT fail with 0A000. */
 STATUS copy_file_check_options(Session *s, ForeignOptions options);
-/* Opens the file, whose present length is read. What `spec` points to must outlive the result. */
+/* Opens the file. What `spec` points to must outlive the result. */
 STATUS copy_file_open(Session *s, const CopyFileSpec *spec, CopyFile **out_file);
 /* Reads up to chunk_rows rows, which are valid until the next call. *out_rows is NULL at the end. */
 STATUS copy_file_next(CopyFile *f, Chunk **out_rows);

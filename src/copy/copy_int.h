@@ -215,8 +215,10 @@ void copy_to_done(Copy *c);
 void copy_init_buffers(Copy *c);
 /* Prepares the conversion from or to the encoding that the options name. */
 void copy_init_converter(Copy *c);
-/* Opens c->file for reading. The caller frees what is not NULL, also after a failure. */
-STATUS copy_open_source(Copy *c, Vfs **out_folder, File **out_file);
+/* Opens c->file for reading. The caller ends it with user_file_close. */
+STATUS copy_open_source(Copy *c, int *out_fd);
+/* Reads the next bytes of that file, or none at its end. A file in /proc or /sys does not have the size that it reports. */
+STATUS copy_read_source(Copy *c, int fd, char *portion, size_t room, size_t *out_bytes);
 /* Converts a portion of the input and appends it to the buffer. */
 STATUS copy_buffer_portion(Copy *c, Str portion, bool last);
 /* Makes rows of the whole lines or tuples in the buffer, until there is none or the reader pauses. */

@@ -102,6 +102,19 @@ Status user_file_read(int fd, const UserFile *expected, uint64_t offset, char *o
                : err_set(err, ST_IO_ERROR, "the file has changed while it was read");
 }
 
+Status user_file_read_next(int fd, char *out, size_t room, Error *err, size_t *out_bytes)
+{
+    ssize_t n = read(fd, out, room);
+    while (n < 0 && errno == EINTR) {
+        n = read(fd, out, room);
+    }
+    if (n < 0) {
+        return fail(NULL, errno, err);
+    }
+    *out_bytes = (size_t)n;
+    return ST_OK;
+}
+
 void user_file_close(int fd)
 {
     close(fd);

@@ -30,6 +30,8 @@ STATUS user_file_walk(const char *folder, UserFileVisitor *visit, void *arg, Err
 STATUS user_file_open(const char *path, Error *err, int *out_fd);
 /* Reads all of the range, or fails; also if the file is no longer as `expected`. */
 STATUS user_file_read(int fd, const UserFile *expected, uint64_t offset, char *out, size_t bytes, Error *err);
+/* Reads on from the last such call, up to `room` bytes. *out_bytes is 0 at the end, whatever size the file reports. */
+STATUS user_file_read_next(int fd, char *out, size_t room, Error *err, size_t *out_bytes);
 /* Closes a descriptor of user_file_open. */
 void user_file_close(int fd);
 

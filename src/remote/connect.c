@@ -79,6 +79,17 @@ static Status default_to_this_server(Session *s, ConnInfo *io_info)
     return conninfo_set(io_info, CONN_PORT, port, &s->error);
 }
 
+static bool means_this_server(Session *s, const ConnInfo *info)
+{
+    if (is_given(info, CONN_HOST) || is_given(info, CONN_HOSTADDR) || is_given(info, CONN_SERVICE)) {
+        return false;
+    }
+    char *end = NULL;
+    return !is_given(info, CONN_PORT) ||
+           (engine_serves(s->engine) &&
+            strtol(info->v[CONN_PORT], &end, 10) == setting_i64(s->settings, SETTING_port) && *end == '\0');
+}
+
 static Status complete_keywords(Session *s, const RemoteLogin *login, ConnInfo *io_info)
 {
     bool was_given[ARRAY_LEN(FILE_KEYWORDS)];
@@ -90,8 +101,7 @@ static Status complete_keywords(Session *s, const RemoteLogin *login, ConnInfo *
                                         ? "Non-superusers must provide a password in the user mapping."
                                         : "Non-superusers must provide a password in the connection string.");
     }
-    if (!is_given(io_info, CONN_HOST) && !is_given(io_info, CONN_HOSTADDR) && !is_given(io_info, CONN_PORT) &&
-        !is_given(io_info, CONN_SERVICE)) {
+    if (means_this_server(s, io_info)) {
         TRY(default_to_this_server(s, io_info));
     }
     for (size_t i = 0; i < ARRAY_LEN(FILE_KEYWORDS); i++) {
@@ -186,7 +196,6 @@ void remote_disconnect(RemoteConnection *c)
     if (c == NULL) {
         return;
     }
-    remote_abandon(c);
     remote_break(c);
     conninfo_done(&c->info);
     strbuf_done(&c->converted);

@@ -41,7 +41,7 @@ typedef struct RemoteConnection {
 
 /*
  * Connects and logs in. *io_info has the keywords and has not been completed; it is consumed and zeroed, also after a
- * failure. Without a host and a port they mean this server. Fails with 08001, with 2F003 for R1, and with 42501 for a
+ * failure. Without a host and another port they mean this server. Fails with 08001, with 2F003 for R1, and with 42501 for a
  * file that may not be named. The connection is charged to the session's budget.
  */
 STATUS remote_connect(Session *s, const RemoteLogin *login, ConnInfo *io_info, RemoteConnection **out_connection);
@@ -49,7 +49,7 @@ STATUS remote_connect(Session *s, const RemoteLogin *login, ConnInfo *io_info, R
 STATUS remote_refuse_files(Session *s, const ConnInfo *info);
 /* Closes the socket, after which the connection refuses all use, and the server rolls back. */
 void remote_break(RemoteConnection *c);
-/* Abandons what is under way, closes the connection and frees it. NULL is allowed. */
+/* Closes the connection and frees it. A request that is under way runs on, as after PQfinish. NULL is allowed. */
 void remote_disconnect(RemoteConnection *c);
 
 static inline bool remote_is_broken(const RemoteConnection *c)
@@ -99,7 +99,10 @@ void remote_abandon(RemoteConnection *c);
  * silent for REMOTE_CLEANUP_MS, the connection is broken, and so the server rolls back.
  */
 void remote_clean_up(RemoteConnection *c, const char *sql);
-/* The same in two steps, so that several servers can work at a time. Either does nothing if it has nothing to do. */
+/* The same for a ROLLBACK TO. It waits for REMOTE_UNDO_MS, as PostgreSQL does, since the transaction is to go on. */
+enum { REMOTE_UNDO_MS = 30000 };
+void remote_undo_part(RemoteConnection *c, const char *sql);
+/* remote_clean_up in two steps, so that several servers can work at a time. Either may have nothing to do. */
 void remote_begin_clean_up(RemoteConnection *c, const char *sql);
 void remote_end_clean_up(RemoteConnection *c);
 

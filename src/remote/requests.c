@@ -409,14 +409,25 @@ void remote_begin_clean_up(RemoteConnection *c, const char *sql)
     atomic_store(&cx->intr_masked, masked);
 }
 
-void remote_end_clean_up(RemoteConnection *c)
+static void await_clean_up(RemoteConnection *c, int ms)
 {
     Ctx *cx = &c->session->cx;
     const uint32_t masked = atomic_exchange(&cx->intr_masked, UINT32_MAX);
-    if (!drain(c, REMOTE_CLEANUP_MS, true)) {
+    if (!drain(c, ms, true)) {
         remote_break(c);
     }
     atomic_store(&cx->intr_masked, masked);
+}
+
+void remote_end_clean_up(RemoteConnection *c)
+{
+    await_clean_up(c, REMOTE_CLEANUP_MS);
+}
+
+void remote_undo_part(RemoteConnection *c, const char *sql)
+{
+    remote_begin_clean_up(c, sql);
+    await_clean_up(c, REMOTE_UNDO_MS);
 }
 
 void remote_clean_up(RemoteConnection *c, const char *sql)

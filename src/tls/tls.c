@@ -27,6 +27,7 @@ struct Tls {
     bool empty;   /* the last read took all there was, and no event has come since */
     bool hung_up; /* so it is to be read to its end */
     bool ended;
+    char *host;  /* that the server's certificate must name, or NULL */
     char *early; /* bytes read before TLS began; NULL: none left */
     size_t early_bytes, early_at;
     void (*unwatch)(void *watcher); /* may be NULL */
@@ -165,20 +166,32 @@ Status tls_accept(TlsContext *c, Budget *budget, int fd, Str early, Error *err, 
     return ST_OK;
 }
 
-/* Addresses are not named to the server (RFC 6066, section 3), and found in another part of its certificate. */
+/* Called for each certificate of the chain, and last for the server's own. */
+static int verify_host(int is_valid, X509_STORE_CTX *store)
+{
+    const Tls *t = SSL_get_app_data(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    if (is_valid == 0 || X509_STORE_CTX_get_error_depth(store) > 0 ||
+        tls_names_host(X509_STORE_CTX_get0_cert(store), t->host)) {
+        return is_valid;
+    }
+    X509_STORE_CTX_set_error(store, net_addr_parse(t->host, &(NetAddr){0}) ? X509_V_ERR_IP_ADDRESS_MISMATCH
+                                                                           : X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+}
+
+/* Addresses are not named to the server (RFC 6066, section 3). */
 static MUST_CHECK bool expect_host(Tls *t, const char *host)
 {
-    NetAddr address;
-    X509_VERIFY_PARAM *rules = SSL_get0_param(t->ssl);
-    bool is_address = net_addr_parse(host, &address);
+    const bool is_address = net_addr_parse(host, &(NetAddr){0});
     if (!is_address && !t->context->omits_sni && SSL_set_tlsext_host_name(t->ssl, host) != 1) {
         return false;
     }
     if (t->context->trust != TLS_TRUST_HOST) {
         return true;
     }
-    X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    return (is_address ? X509_VERIFY_PARAM_set1_ip_asc(rules, host) : X509_VERIFY_PARAM_set1_host(rules, host, 0)) == 1;
+    t->host = OPENSSL_strdup(host);
+    SSL_set_verify(t->ssl, SSL_VERIFY_PEER, verify_host);
+    return t->host != NULL && SSL_set_app_data(t->ssl, t) == 1;
 }
 
 Status tls_connect(TlsContext *c, Budget *budget, int fd, const char *host, Error *err, Tls **out_tls)
@@ -215,6 +228,7 @@ void tls_free(Tls *t)
         t->unwatch(t->watcher);
     }
     SSL_free(t->ssl);
+    OPENSSL_free(t->host);
     if (t->early != NULL) {
         mem_free(t->budget, t->early, t->early_bytes);
     }

@@ -27,6 +27,8 @@ STATUS tls_context_new(const SSL_METHOD *method, Budget *budget, Error *err, Tls
 const SSL *tls_ssl(const Tls *t);
 /* Why the library's last call failed, in its words; takes the reason out of its queue. */
 const char *tls_reason(char buf[128]);
+/* Returns whether the certificate is made out to this host name or address (host_name.c). */
+bool tls_names_host(const X509 *certificate, const char *host);
 /* How connections read and write. NULL: no memory. */
 BIO_METHOD *tls_socket_method(void);
 

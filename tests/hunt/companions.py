@@ -13,7 +13,7 @@ COMPANIONS = {
     "statements": "--rounds=1", "values": "--values-only", "partitions": "--rounds=2", "routines": "--rounds=5",
     "shards": "--rounds=1", "json": "--queries=1000", "ranges": "--queries=1000", "search": "--queries=1000",
     "small_types": "--queries=1000", "extensions": "--queries=300", "wide": "--rounds=1", "long": "--rounds=2",
-    "computed": "--queries=12",
+    "computed": "--queries=12", "foreign": "--statements=300", "foreign_unlike": "--statements=600",
 }
 
 

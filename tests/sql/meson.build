@@ -66,6 +66,9 @@ test('sql/random_json', files('../../tools/oracle.sh'),
 test('sql/random_foreign', python, args: [files('random_foreign.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
+test('sql/random_foreign_unlike', python, args: [files('random_foreign_unlike.py'), rustdb_program],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
 test('sql/random_extensions', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_extensions.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)

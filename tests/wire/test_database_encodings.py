@@ -34,6 +34,8 @@ EXPRESSIONS = """
     to_tsvector('simple', @a); digest(@a, 'sha1');
     hmac(@a, @b, 'md5'); crypt(@a, '$1$salt'); uuid_generate_v5(uuid_ns_url(), @a);
     pgp_sym_decrypt(pgp_sym_encrypt(@a, @b, 's2k-mode=1'), @b);
+    pgp_sym_decrypt_bytea(pgp_sym_encrypt(@a, 'k', 's2k-mode=1, unicode-mode=1'), 'k');
+    pgp_sym_decrypt(pgp_sym_encrypt(@a, 'k', 's2k-mode=1, unicode-mode=1'), 'k');
     pgp_sym_decrypt_bytea(pgp_sym_encrypt(@a, 'k', 's2k-mode=1'), 'k')"""
 STATEMENTS = r"""
     show server_encoding; select getdatabaseencoding(), pg_client_encoding();

@@ -114,6 +114,20 @@ def a_query_runs_in_the_background():
     wait_until(lambda: rows(c, "select notify_name, extra from dblink_get_notify('a')") == ["ch|hi"])
 
 
+def a_job_outlasts_its_link():
+    c = connect()
+    c.query("create table report (id int); select pg_advisory_lock(3)")
+    c.query("select dblink_send_query('a', 'select pg_advisory_xact_lock(3); insert into report values (1)')")
+    wait_until(lambda: rows(c, "select 1 from pg_locks where not granted"))
+    c.query("select dblink_disconnect('a'); select pg_sleep(0.2); select pg_advisory_unlock(3)")
+    wait_until(lambda: rows(c, "table report") == ["1"], "the job", 30)
+
+
+def the_port_of_this_server_means_its_socket():
+    address = f"port={SERVER.port} user=postgres"
+    expect(connect(), f"select * from dblink('{address}', 'select inet_client_addr()') t (a inet)", "")
+
+
 def a_cancel_reaches_the_remote_statement():
     c, other = connect(), SERVER.connect()
     pid = value(c, "select pg_backend_pid()")
@@ -198,5 +212,6 @@ if __name__ == "__main__":
         tap.run(a_link_commits_by_itself, a_command_needs_no_column_definition_list,
                 rows_take_the_types_of_the_call, errors_keep_their_sqlstate_or_become_notices,
                 names_are_kept_until_the_session_ends, cursors_share_a_transaction, a_query_runs_in_the_background,
+                a_job_outlasts_its_link, the_port_of_this_server_means_its_socket,
                 a_cancel_reaches_the_remote_statement, a_large_result_spills, only_a_superuser_lends_the_servers_access,
                 passwords_stay_out_of_the_log_and_the_statistics, statements_are_written_for_a_row)

@@ -31,6 +31,19 @@ def each_scan_reads_the_file_anew():
     fails(c, "execute q", "58P01")
 
 
+def a_file_is_read_to_its_end_whatever_its_size():
+    c = SERVER.connect()
+    c.query("create foreign table load (line text) server files options (filename '/proc/loadavg');"
+            " create table copied (line text); copy copied from '/proc/loadavg'")
+    expect(c, "select (select count(*) from load), count(*) from copied", "1|1")
+
+
+def a_skipped_line_is_skipped_for_all_columns():
+    c = SERVER.connect()
+    define(c, "skipping", "a int, b int", b"1\t2\n3\tx\n", ", on_error 'ignore'")
+    expect(c, "select count(*), sum(a) from skipping", "1|1")
+
+
 def a_pipe_is_refused():
     c = SERVER.connect()
     path = define(c, "piped", "a int", b"")
@@ -112,4 +125,5 @@ if __name__ == "__main__":
         SERVER.connect().query("create extension file_fdw; create server files foreign data wrapper file_fdw")
         tap.run(each_scan_reads_the_file_anew, the_options_are_those_of_copy, only_the_wanted_fields_must_be_valid,
                 a_long_file_is_read_in_pieces, a_file_is_a_partition_that_cannot_change,
-                naming_a_file_takes_a_privilege, a_pipe_is_refused)
+                naming_a_file_takes_a_privilege, a_pipe_is_refused, a_file_is_read_to_its_end_whatever_its_size,
+                a_skipped_line_is_skipped_for_all_columns)

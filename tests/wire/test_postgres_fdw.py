@@ -357,6 +357,17 @@ def options_and_settings_may_forbid_changes():
 
 # ---- transactions ----
 
+def a_changed_row_is_rechecked_against_a_foreign_table():
+    c, other = tables(), SERVER.connect()
+    c.query("insert into t values (2); create table account as select generate_series(1, 2) as id, 0 as n")
+    other.query(f"begin; update {c.schema}.account set n = n + 1")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        waiting = pool.submit(rows, c, "update account set n = n + 10 where id not in (select id from f) returning *")
+        wait_for_session(SERVER.connect(), "wait_event_type = 'Lock'")
+        other.query("commit")
+        assert waiting.result() == ["1|11"]
+
+
 def savepoints_undo_remote_work():
     c = tables()
     c.query("""begin; savepoint a; savepoint b; insert into f values (1); release b; insert into f values (2);
@@ -463,6 +474,7 @@ if __name__ == "__main__":
                 a_row_is_changed_once_and_in_its_own_table, partitions_may_be_foreign,
                 a_foreign_partition_keeps_the_ctids_of_its_server,
                 a_projection_does_not_read_foreign_rows, batches_of_two_tables_share_a_connection,
+                a_changed_row_is_rechecked_against_a_foreign_table,
                 savepoints_undo_remote_work, the_remote_transaction_follows_the_local_one, row_locks_are_taken_there,
                 connections_are_kept_until_something_changes, a_single_byte_database_sends_its_bytes,
                 a_connection_has_a_name_and_can_be_checked, a_percentile_may_decide_about_groups,

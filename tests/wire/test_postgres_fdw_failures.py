@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 import tap
 from answers import expect, fails, one, sqlstate, wait_for_session, wait_until
@@ -75,6 +76,28 @@ def a_cancelled_commit_ends_alike_on_all_servers():
             c.cancel()
             assert running.result() == state
         expect(c, "select count(*), (select count(*) from late) from t where s = 'late'", n_rows)
+
+
+def a_slow_rollback_to_a_savepoint_keeps_the_transaction():
+    def copy(source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                time.sleep(2.5 if b"ROLLBACK TO" in data else 0)
+                target.sendall(data)
+
+    def relay():
+        ends = listener.accept()[0], socket.socket(socket.AF_UNIX)
+        ends[1].connect(f"{SERVER.folder}/.s.PGSQL.{SERVER.port}")
+        threading.Thread(target=copy, args=ends[::-1], daemon=True).start()
+        copy(*ends)
+
+    c = SERVER.connect()
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=relay, daemon=True).start()
+        far = foreign_table(c, f", host '127.0.0.1', port '{listener.getsockname()[1]}'")
+        c.query(f"begin; insert into {far} values ('before'); savepoint s; insert into {far} values ('after')")
+        c.query("rollback to s; commit")
+    expect(c, "delete from t where s in ('before', 'after') returning s", "before")
 
 
 def an_idle_connection_is_replaced():
@@ -278,6 +301,7 @@ if __name__ == "__main__":
                 a_transaction_that_has_lost_its_work_cannot_commit, a_server_that_is_not_there,
                 an_embedded_database_has_no_default_server, a_cancelled_commit_ends_alike_on_all_servers,
                 a_commit_without_an_answer_has_an_unknown_outcome, a_cursor_uses_the_mapping_of_the_role_that_opened_it,
+                a_slow_rollback_to_a_savepoint_keeps_the_transaction,
                 wrong_answers_are_errors, a_timeout_ends_every_wait,
                 a_plain_role_needs_a_password_that_the_server_asks_for, a_view_uses_the_mapping_of_its_owner,
                 only_a_superusers_server_may_name_files, the_past_and_projections_are_refused,

@@ -127,6 +127,22 @@ def a_wrong_server_is_found_out():
     assert client("shell", sslmode="verify-ca", sslrootcert=ca.root, host="127.0.0.2")[0] == 0
 
 
+def a_certificate_names_its_host_by_the_rules_of_libpq():
+    names = (("127.0.0.1", None, "127.0.0.1", True), ("x", "DNS:127.0.0.1", "127.0.0.1", True),
+             ("127.0.0.1", "IP:127.0.0.3", "127.0.0.1", False), ("db.test", "DNS:other.test", "db.test", False),
+             ("x", "DNS:*.test", "my_db.test", True), ("x", "DNS:*.test", "a.db.test", False),
+             ("x", "DNS:d*.test", "db.test", False), ("DB.test", "IP:127.0.0.3", "db.test", True))
+    for common_name, alternatives, host, is_accepted in names:
+        certificate, key = ca.sign("named", common_name, alternatives)
+        set_conf(ssl_cert_file=certificate, ssl_key_file=key)
+        reload()
+        for program in "psql", "shell":
+            got = client(program, sslmode="verify-full", sslrootcert=ca.root, host=host, hostaddr="127.0.0.1")
+            assert (got[0] == 0) == is_accepted, (program, common_name, alternatives, got)
+    set_conf(ssl_cert_file=certs["server"][0], ssl_key_file=certs["server"][1])
+    reload()
+
+
 def the_shell_says_how_it_is_connected():
     expect(client("psql", sql="\\conninfo", sslmode="require"), 0, "TLS_AES_256_GCM_SHA384")  # 18 prints a table
     expect(client("shell", sql="\\conninfo", sslmode="require"), 0,
@@ -428,6 +444,7 @@ def main():
             set_conf(ssl="on", ssl_cert_file=certs["server"][0], ssl_key_file=certs["server"][1], ssl_ca_file=ca.root)
             reload()
             tap.run(
+                a_certificate_names_its_host_by_the_rules_of_libpq,
                 every_sslmode, a_wrong_server_is_found_out, the_shell_says_how_it_is_connected, passwords_are_bound_to_the_channel,
                 rules_tell_encrypted_connections, certificates_instead_of_passwords, new_certificates_without_a_restart, versions_and_ciphers,
                 tls_without_asking, much_goes_both_ways, statements_are_cancelled_over_tls, broken_handshakes_do_no_harm,

@@ -4,7 +4,7 @@
     tests/wire/test_upgrade.py build/rustdb [checks]
 
 They lie beside the source tree, in ../shared/compat/RELEASE. Without them the test is skipped. With `checks` it runs
-the check.py that each release has there, in place of its own cases.
+the check.py that each release before the last has there, in place of its own cases.
 """
 import contextlib
 import difflib
@@ -353,6 +353,10 @@ def format_6_passes_its_own_check():
     passes_its_own_check(FORMAT_6)
 
 
+def format_7_passes_its_own_check():
+    passes_its_own_check(FORMAT_7)
+
+
 if not FORMAT_2.exists():
     print("1..0 # SKIP there is no ../shared/compat")
     sys.exit(0)
@@ -368,4 +372,4 @@ tap.run(format_2("clean"), format_2("killed"), format_3("clean"), format_3("kill
         an_upgrade_keeps_the_defaults_of_its_release, a_directory_of_format_6_gets_the_newer_statistics_from_analyze,
         in_an_upgraded_directory_only_log_format_selects_postgresqls,
         an_upgrade_makes_checks_depend_on_their_columns,
-        an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions)
+        format_7_passes_its_own_check, an_upgrade_fills_pg_shdepend, an_extension_of_format_6_gets_its_newer_functions)

@@ -82,42 +82,63 @@ static Status put_object(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
 
 /* ---- expressions ---- */
 
-static bool is_text_value(const Expr *e)
+static bool is_value(const Expr *e)
 {
-    return e->type.oid == OID_TEXT && (expr_is_const(e) || e->kind == EXPR_PARAM);
+    return expr_is_const(e) || e->kind == EXPR_PARAM;
 }
 
-static bool is_text_column(const Expr *e)
+/* The text does not show a change of representation. */
+static bool shows_as_column(const Expr *e)
 {
-    return e->type.oid == OID_TEXT && e->kind == EXPR_COLUMN;
+    return (e->kind == EXPR_CALL && e->op == EXPR_FORM_REP ? e->args[0] : e)->kind == EXPR_COLUMN;
 }
 
-static bool compares_text_column(const Expr *e)
+static bool is_unquoted(Oid type)
 {
-    return e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR && e->nargs == 2 &&
-           ((is_text_column(e->args[0]) && is_text_value(e->args[1])) ||
-            (is_text_value(e->args[0]) && is_text_column(e->args[1])));
+    const char category = type_by_oid(type)->category; /* pgfdw_can_evaluate has found the type */
+    return category == 'N' || category == 'B';
 }
 
-static Status untype_value(Deparser *d, const Expr **io_value)
+/* Returns the number of the value that an operator compares with a column of the same type, or -1. */
+static int compared_value(const Expr *e)
+{
+    const bool is_operator = (e->kind == EXPR_CALL && e->op == EXPR_FORM_OPERATOR) || e->kind == EXPR_DISTINCT;
+    if (!is_operator || e->nargs != 2 || e->type.oid != OID_BOOL || e->args[0]->type.oid != e->args[1]->type.oid ||
+        is_unquoted(e->args[0]->type.oid)) {
+        return -1;
+    }
+    return shows_as_column(e->args[0]) && is_value(e->args[1])   ? 1
+           : is_value(e->args[0]) && shows_as_column(e->args[1]) ? 0
+                                                                 : -1;
+}
+
+static Status untype_constant(Deparser *d, const Expr **io_constant)
 {
     const ValueType unknown = value_type_of(OID_UNKNOWN);
-    if ((*io_value)->kind == EXPR_PARAM) {
-        d->is_untyped[(*io_value)->u.number - 1] = true;
-        return ST_OK;
+    const Expr *constant = *io_constant;
+    FnCtx fx = {.cx = d->b->cx, .arena = d->b->arena, .facts = &d->facts};
+    ExprValue value = {0};
+    StrBuf text;
+    if (constant->u.value == NULL) {
+        return expr_const(d->b, &unknown, NULL, -1, io_constant);
     }
-    return expr_const(d->b, &unknown, (*io_value)->u.value, -1, io_value);
+    strbuf_init(&text, d->b->cx->budget);
+    Status st = type_out(&fx, &constant->type, constant->u.value, &text);
+    if (st == ST_OK && (text.failed || !heap_str(d->b->arena, text.p, text.len, &value.str))) {
+        st = ctx_nomem(d->b->cx, text.len);
+    }
+    strbuf_done(&text);
+    return st == ST_OK ? expr_const(d->b, &unknown, &value, -1, io_constant) : st;
 }
 
 /*
- * A remote enum is often declared here as text. A comparison works for both if the value shows no type. That includes
- * parameters, because the literals of a statement that is repeated become parameters.
+ * A remote enum or uuid is often declared here as text. A comparison works for both if the value shows no type. That
+ * includes parameters, because the literals of a statement that is repeated become parameters.
  */
 static Status untype_values(Deparser *d, const Expr *e, const Expr **out)
 {
-    const bool is_logical = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_NOT;
     *out = e;
-    if (!is_logical && !compares_text_column(e)) {
+    if (e->nargs == 0) {
         return ST_OK;
     }
     Expr *copy = arena_copy(d->b->arena, e, sizeof *e);
@@ -125,11 +146,14 @@ static Status untype_values(Deparser *d, const Expr *e, const Expr **out)
     if (copy == NULL || args == NULL) {
         return ctx_nomem(d->b->cx, sizeof *e);
     }
-    for (uint32_t i = 0; i < e->nargs && is_logical; i++) {
+    const int value = compared_value(e);
+    for (uint32_t i = 0; i < e->nargs && value < 0; i++) {
         TRY(untype_values(d, e->args[i], &args[i])); /* pgfdw_can_evaluate has been this deep */
     }
-    if (!is_logical) {
-        TRY(untype_value(d, &args[is_text_column(args[0]) ? 1 : 0]));
+    if (value >= 0 && args[value]->kind == EXPR_PARAM) {
+        d->is_untyped[args[value]->u.number - 1] = true;
+    } else if (value >= 0) {
+        TRY(untype_constant(d, &args[value]));
     }
     copy->args = args;
     *out = copy;
@@ -222,8 +246,7 @@ static Status put_assignments(Deparser *d)
         pgfdw_put_column(q->relation, q->set[i].attribute, &d->sql);
         strbuf_puts(&d->sql, " = ");
         if (expr_is_const(value) && value->type.oid == OID_TEXT) { /* see untype_values */
-            const ValueType unknown = value_type_of(OID_UNKNOWN);
-            TRY(expr_const(d->b, &unknown, value->u.value, -1, &value));
+            TRY(untype_constant(d, &value));
         }
         TRY(put_expr(d, value, EXPR_IS_CONDITION));
     }

@@ -47,6 +47,9 @@ static bool is_text(Oid type)
 static bool keeps_values(const RemoteColumn *remote, const ValueType *local)
 {
     if (is_text(local->oid)) {
+        if (local->typmod >= 0 && local->typmod != remote->typmod) { /* Its input would cut trailing spaces. */
+            return false;
+        }
         return is_text(remote->type) || is_integer(remote->type) || remote->type == OID_UUID ||
                remote->type == OID_NAME || !pgfdw_is_built_in(remote->type);
     }
@@ -54,6 +57,23 @@ static bool keeps_values(const RemoteColumn *remote, const ValueType *local)
         return is_integer(local->oid) || (local->oid == OID_NUMERIC && local->typmod < 0);
     }
     return remote->type == local->oid && (local->typmod < 0 || local->typmod == remote->typmod);
+}
+
+/* A server fails on a character that its encoding lacks, where the join needs only no match. */
+static bool fit_encoding(const Link *link, const ForeignKeys *keys)
+{
+    const char *own = encoding_name(byte_encoding_id(link->session->facts.database_encoding));
+    if ((!is_text(keys->type.oid) && keys->type.oid != OID_BPCHAR) ||
+        strcmp(link->remote->client->server_encoding, own) == 0) {
+        return true;
+    }
+    for (uint32_t i = 0; i < keys->n; i++) {
+        const Str key = strview_str(&keys->values[i].str);
+        if (utf8_length(key.p, key.len) != key.len) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void write_question(void *arg, Link *link)
@@ -105,6 +125,6 @@ Status join_keys_can_send(Link *link, const ForeignRelation *relation, const For
     const Status st = describe(link, relation, attribute, &remote);
     strbuf_done(&remote.sql);
     TRY(st);
-    *out_can = keeps_values(&remote, &relation->rel->columns[attribute - 1].value_type);
+    *out_can = keeps_values(&remote, &relation->rel->columns[attribute - 1].value_type) && fit_encoding(link, keys);
     return ST_OK;
 }

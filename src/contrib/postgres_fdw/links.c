@@ -152,6 +152,9 @@ static Status connect_link(Link *link, const Login *login)
 
 void link_disconnect(Link *link)
 {
+    if (link->remote != NULL) {
+        remote_abandon(link->remote);
+    }
     remote_disconnect(link->remote);
     link->remote = NULL;
     link->is_outdated = link->is_in_transaction = link->has_worked = false;

@@ -3,6 +3,10 @@
  *
  * As in PostgreSQL, an expression must be immutable, and use only built-in types, functions and operators, or those of
  * the extensions that the server's option lists. A collation must come from a column, whose remote one is taken to match.
+ *
+ * The server resolves the text again, with its own column types, search path, settings and order of conditions. So only
+ * the forms that PostgreSQL's wrapper sends are sent. The others, such as COALESCE, a comparison of rows or a cast through
+ * text, could mean something else there.
  */
 #include "catalog/extension/members.h"
 #include "contrib/postgres_fdw/link.h"
@@ -133,6 +137,46 @@ static bool collations_come_from_columns(const Expr *e)
     return of_values == 0 || of_values == of_columns;
 }
 
+/* Otherwise a text has the default collation of the remote database there, such as that of `facts ->> 'name'`. */
+static bool has_collation_of_column(const Expr *e)
+{
+    bool has = e->kind == EXPR_COLUMN || e->kind == EXPR_CASE_VALUE;
+    for (uint32_t i = 0; i < e->nargs && !has && e->type.collation != 0; i++) {
+        has = has_collation_of_column(e->args[i]);
+    }
+    return has && e->type.collation != 0;
+}
+
+static bool is_local_text(const Expr *e)
+{
+    return e->type.collation != 0 && is_of_table(e) && !has_collation_of_column(e);
+}
+
+/* Equality, LIKE and searches for a substring are the same under all deterministic collations. */
+static bool call_depends_on_collation(const Expr *e)
+{
+    const OperRow *op = oper_by_oid(e->u.call->oper);
+    if (op != NULL && op->name[strspn(op->name, "<=>")] == '\0') {
+        return strcmp(op->name, "=") != 0 && strcmp(op->name, "<>") != 0;
+    }
+    const uint32_t use = expr_properties(e) & FN_COLLATES_MASK;
+    return use != 0 && use != FN_COLLATES_SEARCH && use != FN_COLLATES_LIKE;
+}
+
+static bool needs_local_collation(const Expr *e)
+{
+    bool has_local = false, has_column = false;
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        has_local |= is_local_text(e->args[i]);
+        has_column |= has_collation_of_column(e->args[i]);
+    }
+    if (e->kind == EXPR_AGGREGATE) { /* It may sort by any of its arguments. */
+        return has_local;
+    }
+    return (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL) && has_local && !has_column &&
+           call_depends_on_collation(e);
+}
+
 /* ---- nodes ---- */
 
 static Status check_call(Check *c, const ExprCall *call)
@@ -141,6 +185,19 @@ static Status check_call(Check *c, const ExprCall *call)
         TRY(check_function(c, call->call.fn));
     }
     return call->oper != 0 ? check_object(c, CAT_pg_operator, call->oper) : ST_OK;
+}
+
+static bool is_cast(const Expr *call)
+{
+    return call->op == EXPR_FORM_CAST_EXPLICIT || call->op == EXPR_FORM_CAST_IMPLICIT;
+}
+
+/* Returns whether a cast is one function or none, and works neither through text nor on the elements of an array. */
+static bool is_direct_cast(const Expr *cast)
+{
+    const Oid from = cast->args[0]->type.oid, to = cast->type.oid;
+    const CastRow *row = cast_find(from, to);
+    return cast->u.call->relabel || (from == to ? type_element(to) == 0 : row != NULL && row->method != 'i');
 }
 
 static Status check_kind(Check *c, const Expr *e)
@@ -153,20 +210,21 @@ static Status check_kind(Check *c, const Expr *e)
     case EXPR_OR:
     case EXPR_NOT:
     case EXPR_NULL_TEST:
-    case EXPR_BOOL_TEST:
-    case EXPR_CASE:
-    case EXPR_COALESCE:
-    case EXPR_MIN_MAX:
-    case EXPR_ARRAY:
-    case EXPR_ROW_COMPARE: return ST_OK;
+    case EXPR_ARRAY: return ST_OK;
+    /* The text of these two cannot name the schema of their "=". */
+    case EXPR_CASE: c->is_shippable &= e->op == 0 || pgfdw_is_built_in(e->args[0]->type.oid); return ST_OK;
+    case EXPR_DISTINCT: c->is_shippable &= pgfdw_is_built_in(e->u.call->oper); return check_call(c, e->u.call);
     case EXPR_PARAM: c->is_shippable &= e->op == EXPR_PARAM_EXTERN; return ST_OK;
     case EXPR_SUBSCRIPT:
         c->is_shippable &= e->op == 0 && type_by_oid(e->args[0]->type.oid) != NULL &&
                            type_by_oid(e->args[0]->type.oid)->category == 'A';
         return ST_OK;
-    case EXPR_CALL: return e->op == EXPR_FORM_REP ? ST_OK : check_call(c, e->u.call);
-    case EXPR_DISTINCT:
-    case EXPR_NULLIF:
+    case EXPR_CALL:
+        if (e->op == EXPR_FORM_REP) {
+            return ST_OK;
+        }
+        c->is_shippable &= !is_cast(e) || is_direct_cast(e);
+        return check_call(c, e->u.call);
     case EXPR_ANY_ALL: return check_call(c, e->u.call);
     case EXPR_AGGREGATE:
         c->is_shippable &= e->u.aggregate->norder == 0 || (e->u.aggregate->order_flags[0] & EXPR_ORDER_UNIQUE) == 0;
@@ -183,6 +241,7 @@ static Status check_node(Check *c, const Expr *e)
     for (uint32_t i = 0; i < e->nargs && c->is_shippable; i++) {
         TRY(check_node(c, e->args[i]));
     }
+    c->is_shippable = c->is_shippable && !needs_local_collation(e); /* The stack has room for this depth. */
     return ST_OK;
 }
 
@@ -191,6 +250,7 @@ Status pgfdw_can_evaluate(Ctx *cx, const ForeignRelation *relation, const Expr *
     Check c = {cx, relation, 0, (e->facts & (EXPR_HAS_STABLE | EXPR_HAS_VOLATILE)) == 0};
     Link *link = NULL;
     TRY(check_node(&c, e));
+    c.is_shippable = c.is_shippable && !is_local_text(e); /* It may be a sort key. */
     if (c.is_shippable && c.version > 0) {
         TRY(link_acquire(cx->session, relation, &link));
         c.is_shippable = !remote_is_broken(link->remote) && link->remote->client->version >= c.version;

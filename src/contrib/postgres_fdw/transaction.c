@@ -102,7 +102,7 @@ static void roll_back_to(Session *s, uint32_t savepoint)
         if (link->has_worked) {
             const uint32_t number = link->savepoints.v[n];
             (void)snprintf(sql, sizeof sql, "ROLLBACK TO SAVEPOINT s%u; RELEASE SAVEPOINT s%u", number, number);
-            remote_clean_up(link->remote, sql);
+            remote_undo_part(link->remote, sql);
             link->savepoints.n = n;
             continue;
         }

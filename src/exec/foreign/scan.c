@@ -122,13 +122,27 @@ static Status start_with(Op *op, Arena *arena)
     return s->wrapper->start(s->reader, &request);
 }
 
+/*
+ * While a changed local row is rechecked, the tables that are changed, locked or joined give only the row that they gave
+ * before. A foreign table cannot do that. One that a subquery only reads runs as usual.
+ */
+static bool gives_rechecked_row(const Op *op)
+{
+    const PhysicalForeign *plan = op->node->u.foreign;
+    for (const ExecPinned *pin = op->exec->pinned; pin != NULL; pin = pin->next) {
+        if (pin->range == plan->range || plan->query.lock != NULL || plan->query.command != FOREIGN_SELECT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status start(Op *op)
 {
     ForeignScan *s = op->state;
     Exec *e = op->exec;
     Arena arena;
-    if (e->pinned !=
-        NULL) { /* The row of a foreign partition cannot be read again beside a local row that has changed. */
+    if (gives_rechecked_row(op)) {
         return err_set(e->cx->err, ST_SERIALIZATION_FAILURE, "could not serialize access due to concurrent update");
     }
     if (s->reader == NULL) {

@@ -2,6 +2,7 @@
  * plan/join/join_merge.c: merge joins: both sides in the order of their keys, ascending and with NULLs last. A table whose index has that order is
  * read by it when that costs less than sorting.
  */
+#include "plan/foreign/foreign_int.h"
 #include "plan/join/join.h"
 #include "plan/order.h"
 
@@ -33,7 +34,9 @@ static Status by_index(Planner *p, const Leaf *leaf, const PlanOrder *order, dou
         return ST_OK;
     }
     TRY(build_rel(p, leaf->rel, leaf->conds, order, &n));
-    *out = order_is_served(order, n) && n->cost.total < sorted ? n : NULL;
+    /* A remote server sorts by its own types and collations, and a merge in another order would miss rows. */
+    const bool may_be_remote = foreign_is_used(p) && n->kind != PHYSICAL_INDEX_SCAN;
+    *out = order_is_served(order, n) && n->cost.total < sorted && !may_be_remote ? n : NULL;
     return ST_OK;
 }
 

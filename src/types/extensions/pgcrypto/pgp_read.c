@@ -121,6 +121,19 @@ static Status decompress(RowCall *r, Str body, Str *out)
     return st;
 }
 
+/* Checks a message's text, which is in UTF-8 if it `is_unicode`, and otherwise in the encoding of the database. */
+static Status to_database_bytes(RowCall *r, bool is_unicode, Str *io_text)
+{
+    const ByteEncoding *encoding = fn_encoding(r->fx);
+    size_t chars = 0;
+    if (encoding != NULL && (!is_unicode || byte_encoding_id(encoding) == ENC_SQL_ASCII)) {
+        return encoding_verify(r->cx, byte_encoding_id(encoding), *io_text, &chars);
+    }
+    TRY(check_utf8(r->cx->err, *io_text));
+    TRY(byte_encoding_check(encoding, *io_text, r->cx->err));
+    return text_to_database_bytes(r->cx, encoding, r->fx->arena, io_text);
+}
+
 /* Section 5.9: format, length of a file name, the name, a time, and the data. */
 static Status give_literal(RowCall *r, const PgpOptions *o, Str body)
 {
@@ -136,12 +149,7 @@ static Status give_literal(RowCall *r, const PgpOptions *o, Str body)
     if (format != 't' && format != 'u') {
         return crypto_fail(r->cx, "Not text data");
     }
-    if (fn_encoding(r->fx) == NULL) {
-        TRY(check_utf8(r->cx->err, body));
-    } else {
-        size_t chars = 0;
-        TRY(encoding_verify(r->cx, byte_encoding_id(fn_encoding(r->fx)), body, &chars));
-    }
+    TRY(to_database_bytes(r, format == 'u', &body));
     for (const char *cr = NULL; o->converts_crlf && (cr = memmem(body.p, body.len, "\r\n", 2)) != NULL;) {
         const size_t len = (size_t)(cr - body.p);
         strbuf_append(&r->text, body.p, len);

@@ -6,6 +6,7 @@
 
 #include "os/thread.h"
 #include "types/extensions/pgcrypto/pgp.h"
+#include "types/text/text_format.h"
 #include "types/text/database_bytes.h"
 #include "types/text/text_part.h"
 
@@ -27,11 +28,32 @@ static Status with_crlf(RowCall *r, Str *io)
     return ST_OK;
 }
 
+/* As in PostgreSQL, it fails for a byte that means no character. Text in SQL_ASCII must be UTF-8 already. */
+static Status to_utf8(RowCall *r, Str *io)
+{
+    const ByteEncoding *encoding = fn_encoding(r->fx);
+    if (encoding == NULL || byte_encoding_id(encoding) == ENC_SQL_ASCII) {
+        return check_utf8(r->cx->err, *io);
+    }
+    for (size_t i = 0; i < io->len; i++) {
+        if (!byte_encoding_assigns(encoding, (uint8_t)io->p[i])) {
+            return err_set(
+                r->cx->err, ST_UNTRANSLATABLE_CHARACTER,
+                "character with byte sequence 0x%02x in encoding \"%s\" has no equivalent in encoding \"UTF8\"",
+                (uint8_t)io->p[i], encoding_name(byte_encoding_id(encoding)));
+        }
+    }
+    return text_from_database_bytes(r->cx, encoding, r->fx->arena, io);
+}
+
 static Status wrap_literal(RowCall *r, const PgpOptions *o, Str *io)
 {
     const bool is_text = r->fx->call->args[0].oid != OID_BYTEA;
     char head[6] = {!is_text ? 'b' : o->is_unicode ? 'u' : 't', 0}; /* then an empty file name, and the time */
     store_be32(head + 2, (uint32_t)(os_wall_us() / 1000000));
+    if (is_text && o->is_unicode) {
+        TRY(to_utf8(r, io));
+    }
     TRY(is_text && o->converts_crlf ? with_crlf(r, io) : ST_OK);
     return pgp_make_packet(r, PGP_LITERAL, (Str){head, sizeof head}, *io, io);
 }
