@@ -30,7 +30,9 @@ static Status hash_attributes(Ctx *cx, CatView *v, const CatRelation *composite,
 {
     for (const CatColumn *c = composite->columns; c < composite->columns + composite->n_columns; c++) {
         uint32_t inner = 1;
-        TRY(c->dropped ? ST_OK : description_hash_dropped_fields(cx, v, &c->value_type, &inner));
+        if (!c->dropped) {
+            TRY(description_hash_dropped_fields(cx, v, &c->value_type, &inner));
+        }
         if (inner != 0) {
             *io_hash = (uint32_t)mix64(mix64((uint64_t)*io_hash << 32 | inner) + (uint16_t)c->attnum) | 2;
         }
@@ -48,7 +50,9 @@ Status description_hash_dropped_fields(Ctx *cx, CatView *v, const ValueType *typ
     }
     TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_poll(cx) : err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
     TRY(catalog_object(cx, v, CAT_TYPE, type->domain, &o));
-    TRY(o.element != 0 ? catalog_object(cx, v, CAT_TYPE, o.element, &o) : ST_OK);
+    if (o.element != 0) {
+        TRY(catalog_object(cx, v, CAT_TYPE, o.element, &o));
+    }
     if (o.kind == 'd') {
         ValueType base;
         TRY(catalog_domain_base(cx, v, o.oid, &base));
@@ -207,7 +211,9 @@ static Status put_table(Encoding *e)
     }
     put_number(e->out, n_columns);
     for (unsigned i = 0; i < rel->n_columns; i++) {
-        TRY(rel->columns[i].dropped ? ST_OK : put_column(e, &rel->columns[i]));
+        if (!rel->columns[i].dropped) {
+            TRY(put_column(e, &rel->columns[i]));
+        }
     }
     return ST_OK;
 }

@@ -90,7 +90,9 @@ static Status take_grants(Ctx *cx, Input *in, FeedGrants *out)
     out->owner = (Oid)take_number(in);
     const Str acl = take_bytes(in);
     const char *copy = arena_strndup(cx->arena, acl.p, acl.len);
-    TRY(copy != NULL ? ST_OK : ctx_nomem(cx, acl.len));
+    if (copy == NULL) {
+        return ctx_nomem(cx, acl.len);
+    }
     out->acl = acl.len > 0 ? cat_str((Str){copy, acl.len}) : heap_null();
     return ST_OK;
 }
@@ -99,7 +101,9 @@ static Status decode(Ctx *cx, const Described *d, const FeedDropped **out_droppe
 {
     Input in = input_of(d->grants);
     FeedDropped *dropped = ARENA_NEW(cx->arena, FeedDropped);
-    TRY(dropped != NULL ? ST_OK : ctx_nomem(cx, sizeof *dropped));
+    if (dropped == NULL) {
+        return ctx_nomem(cx, sizeof *dropped);
+    }
     (void)take_number(&in); /* the database */
     (void)take_number(&in); /* the end of the log */
     const uint64_t flags = take_number(&in);
@@ -109,7 +113,9 @@ static Status decode(Ctx *cx, const Described *d, const FeedDropped **out_droppe
                              .force_row_security = (flags & FORCES_ROW_SECURITY) != 0};
     TRY(take_grants(cx, &in, &dropped->on_table));
     TRY(take_grants(cx, &in, &dropped->on_schema));
-    TRY(in.failed ? feed_damaged(cx, "the description of a table") : ST_OK);
+    if (in.failed) {
+        return feed_damaged(cx, "the description of a table");
+    }
     *out_dropped = dropped;
     return ST_OK;
 }
@@ -120,7 +126,9 @@ Status feed_find_dropped(Ctx *cx, CatView *v, FeedDrops *drops, Oid table, const
     KeyedRow row = {0};
     const Described *d = NULL;
     *out_dropped = NULL;
-    TRY(u64map_get(&drops->descriptions, table, &id) ? ST_OK : index_descriptions(cx, v, drops));
+    if (!u64map_get(&drops->descriptions, table, &id)) {
+        TRY(index_descriptions(cx, v, drops));
+    }
     if (!u64map_get(&drops->descriptions, table, &id)) {
         return ST_OK;
     }

@@ -413,7 +413,9 @@ Status feed_row_hide_dropped_fields(Ctx *cx, CatView *v, const FeedTable *table,
         TRY(description_hash_dropped_fields(cx, v, &c->value_type, &now));
         if (now != c->dropped_fields) {
             values = values != NULL ? values : arena_copy(cx->arena, io_row->values, table->n_columns * sizeof *values);
-            TRY(values != NULL ? ST_OK : ctx_nomem(cx, table->n_columns * sizeof *values));
+            if (values == NULL) {
+                return ctx_nomem(cx, table->n_columns * sizeof *values);
+            }
             values[i] = (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
             io_row->values = values;
         }

@@ -83,7 +83,9 @@ static Status authorize_dropped(Decoder *d, Oid table, const FeedTable *changed,
     if (rights->checked_for.v == d->commit->position.v && rights->checked_for_id == changed->id) {
         return ST_OK;
     }
-    TRY(rights->has_no_record ? ST_OK : feed_find_dropped(d->cx, &d->session->view, &d->drops, table, &dropped));
+    if (!rights->has_no_record) {
+        TRY(feed_find_dropped(d->cx, &d->session->view, &d->drops, table, &dropped));
+    }
     rights->has_no_record = dropped == NULL;
     TRY(dropped_access_check(d->session, table, dropped, changed));
     rights->checked_for = d->commit->position;

@@ -14,7 +14,9 @@ static Status has_privilege(Session *s, char kind, Oid oid, const FeedGrants *gr
     const CatSecured object = {.kind = kind, .oid = oid, .owner = grants->owner, .acl = &no_acl};
     AclMode granted = 0, implied = 0;
     TRY(catalog_acl(&s->cx, &s->view, kind, grants->owner, &grants->acl, s->role, wanted, &granted, NULL));
-    TRY(granted == wanted ? ST_OK : catalog_rights(&s->cx, &s->view, &object, s->role, wanted, &implied, NULL));
+    if (granted != wanted) {
+        TRY(catalog_rights(&s->cx, &s->view, &object, s->role, wanted, &implied, NULL));
+    }
     *out_has = (granted | implied) == wanted;
     return ST_OK;
 }
@@ -36,7 +38,9 @@ static Status check_recorded(Session *s, Oid table, const FeedDropped *d)
                               .force_row_security = d->force_row_security};
     bool may_select = false, may_use_schema = true, is_secured = false;
     TRY(has_privilege(s, 'r', table, &d->on_table, ACL_SELECT, &may_select));
-    TRY(d->schema != 0 ? has_privilege(s, 'n', d->schema, &d->on_schema, ACL_USAGE, &may_use_schema) : ST_OK);
+    if (d->schema != 0) {
+        TRY(has_privilege(s, 'n', d->schema, &d->on_schema, ACL_USAGE, &may_use_schema));
+    }
     if (!may_select || !may_use_schema) {
         return refuse(s, d->name, "No recorded privilege lets the role read the table.",
                       "membership in pg_read_all_data");

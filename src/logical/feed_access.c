@@ -293,7 +293,9 @@ static Status narrow_rows(Session *s, FeedChange *io_change)
 /* A role may have got its privilege after a column or an attribute was dropped, so only the owner sees those values. */
 static Status hide_columns(Session *s, const GuardedTable *t, FeedChange *io_change)
 {
-    TRY(is_of_child(io_change) || (!t->is_owned && t->has_dropped_columns) ? narrow_rows(s, io_change) : ST_OK);
+    if (is_of_child(io_change) || (!t->is_owned && t->has_dropped_columns)) {
+        TRY(narrow_rows(s, io_change));
+    }
     if (t->is_owned) {
         return ST_OK;
     }

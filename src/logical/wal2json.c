@@ -417,7 +417,9 @@ static Status identify_by_whole_row(Decoder *d, FeedChange *io_change)
     const FeedTable *table = io_change->table;
     FeedTable *full = arena_copy(d->cx->arena, table, sizeof *table);
     FeedColumn *columns = arena_copy(d->cx->arena, table->columns, table->n_columns * sizeof *columns);
-    TRY(full != NULL && columns != NULL ? ST_OK : ctx_nomem(d->cx, table->n_columns * sizeof *columns));
+    if (full == NULL || columns == NULL) {
+        return ctx_nomem(d->cx, table->n_columns * sizeof *columns);
+    }
     for (unsigned i = 0; i < table->n_columns; i++) {
         if (io_change->old_row.values[i].state == HEAP_OVERFLOW) {
             return refuse_unidentified(d, table);

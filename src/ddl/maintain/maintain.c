@@ -379,8 +379,12 @@ static Status maintain_named(const Maintenance *m, const AstVacuumStmt *q, const
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                         "ANALYZE option must be specified when a column list is provided");
     }
-    TRY(m->skip_locked ? try_lock_named(m, r->relation, &skips) : ST_OK);
-    TRY(skips ? ST_OK : ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+    if (m->skip_locked) {
+        TRY(try_lock_named(m, r->relation, &skips));
+    }
+    if (!skips) {
+        TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+    }
     if (skips || !may_maintain(d, rel, q->is_vacuum)) {
         return ST_OK;
     }

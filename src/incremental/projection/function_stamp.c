@@ -90,7 +90,9 @@ static Status add_dependencies(Callees *c, Oid function)
     for (uint32_t i = 0; i < n; i++) {
         const CatAddress used = on[i].object;
         const OperRow *oper = NULL;
-        TRY(used.class_id == operators ? catalog_operator(&s->cx, &s->view, used.oid, &oper) : ST_OK);
+        if (used.class_id == operators) {
+            TRY(catalog_operator(&s->cx, &s->view, used.oid, &oper));
+        }
         TRY(add_callee(c, oper != NULL ? function_of(oper) : used.class_id == functions ? used.oid : 0));
     }
     return ST_OK;

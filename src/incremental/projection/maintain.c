@@ -533,7 +533,9 @@ static Status mark_failed(Work *w, Status cause)
         w->stored.stamp = 0;
         TRY(catalog_set_projection(&s->cx, &s->view, &w->stored));
     }
-    TRY(had_failed ? ST_OK : announce_state(w));
+    if (!had_failed) {
+        TRY(announce_state(w));
+    }
     return pass_over_events(w);
 }
 

@@ -64,7 +64,9 @@ Status projections_require_maintained(Session *s, const LogicalStatement *l)
             TRY(check_unfailed(s, rel, &is_projection));
             arena_rewind(s->cx.arena, mark);
         }
-        TRY(is_projection ? projection_require_unpaused(s, rel) : ST_OK);
+        if (is_projection) {
+            TRY(projection_require_unpaused(s, rel));
+        }
     }
     return ST_OK;
 }
