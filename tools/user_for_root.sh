@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the user as whom root starts a server on DATA. Every user of the machine can be the database's administrator, so the
-# server must not have root's rights.
+# Prints the user as whom root starts a server on DATA. A superuser of the database can read and write the server's
+# files, so the server must not have root's rights.
 #   tools/user_for_root.sh DATA
 set -eu
 owner=$(stat -L -c %u "$1" 2>/dev/null) || owner=0

@@ -263,7 +263,7 @@ def a_cluster_with_shards_goes_on_after_a_failover():
         await_backup("incremental")
         has_span = "select from rustdb_backup_check where state = 'ok' and restorable_from < '%s'"
         wait_until(lambda: cluster.leader().rows(has_span % before_failover), "a span across the failover", 300)
-        configure(backup_full_interval=0, backup_retention=1)
+        configure(backup_full_interval=0, backup_retention="1s")
         wait_until(lambda: f'"{first}" has expired' in cluster.leader().log(), "the retention", 300)
         configure(backup_schedule="", backup_retention=0)
         home = cluster.leader()

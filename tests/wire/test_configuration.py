@@ -87,6 +87,22 @@ def an_archive_command_needs_a_local_archive():
         s.start()
 
 
+def alter_system_leaves_no_archive_command_without_an_archive():
+    with Server(PROGRAM) as s:
+        def outcome(change):
+            return sqlstate_of(lambda: answer(s, f"alter system {change}"))
+
+        assert outcome("set archive_command = 'true'") == "F0000"
+        answer(s, f"alter system set archive_directory = '{s.data}/archive'")
+        answer(s, "alter system set archive_command = 'true'")
+        assert outcome("reset archive_directory") == "F0000"
+        assert outcome("set archive_directory = 's3://bucket/archive'") == "F0000"
+        answer(s, "alter system set archive_directory = ''")
+        s.stop()
+        s.start()
+        answer(s, "alter system reset all")
+
+
 def the_files_of_postgresql_are_not_ignored():
     with stopped_server() as (s, data):
         for name, text in STRAY_FILES.items():
@@ -152,5 +168,6 @@ def what_an_earlier_release_has_stored_is_logged_and_stays_harmless():
 
 
 tap.run(files_flags_and_statements_refuse_the_same_values, a_zone_means_what_it_means_in_set,
-        a_reload_keeps_the_old_value, an_archive_command_needs_a_local_archive, the_files_of_postgresql_are_not_ignored,
+        a_reload_keeps_the_old_value, an_archive_command_needs_a_local_archive,
+        alter_system_leaves_no_archive_command_without_an_archive, the_files_of_postgresql_are_not_ignored,
         a_standby_does_not_become_a_primary, what_an_earlier_release_has_stored_is_logged_and_stays_harmless)

@@ -260,7 +260,7 @@ static Status check_files(Check *c)
     return check_host_rules(c);
 }
 
-/* ---- the three occasions ---- */
+/* ---- the occasions ---- */
 
 /* The further groups of a node read the files that its home group has checked. */
 static bool has_own_files(const Engine *e)
@@ -324,6 +324,28 @@ void conf_check_at_reload_locked(Engine *e)
         log_error(e->log, LOG_WARNING, &err, "checking the configuration");
     }
     each_buffer(&c, free_buffer);
+}
+
+static Status check_change(Check *c, Str auto_conf)
+{
+    TRY(read_optional(c, CONF_NAME, &c->conf));
+    TRY(text_file_decode(&c->conf, CONF_NAME, c->err));
+    TRY(read_optional(c, TOLERATED_FILE, &c->listed));
+    strbuf_append(&c->auto_conf, auto_conf.p, auto_conf.len);
+    return c->auto_conf.failed ? err_set(c->err, ST_OUT_OF_MEMORY, NULL) : check_lines(c, false);
+}
+
+Status conf_check_change_locked(Engine *e, SettingId id, Str auto_conf, Error *err)
+{
+    Check c = {.engine = e, .err = err, .verdict = VERDICT_REFUSE};
+    if ((id != SETTING_archive_command && id != SETTING_archive_directory && id != SETTING_COUNT) ||
+        !has_own_files(e)) {
+        return ST_OK;
+    }
+    each_buffer(&c, strbuf_init);
+    const Status st = check_change(&c, auto_conf);
+    each_buffer(&c, free_buffer);
+    return st;
 }
 
 static Status tolerate(Check *c, const char *file, Str text)

@@ -13,6 +13,7 @@
 #define RDB_SESSION_ENGINE_CONF_CHECK_H
 
 #include "session/engine/engine.h"
+#include "settings/settings.h"
 
 #define TOLERATED_FILE "rustdb.tolerated"
 
@@ -24,6 +25,12 @@ STATUS conf_check_at_start(Engine *e, const EngineOptions *o, Error *err);
 
 /* Logs what the engine ignores beyond the values that the loader reports. The caller holds Engine.reload_mutex. */
 void conf_check_at_reload_locked(Engine *e);
+
+/*
+ * Fails if the next start would refuse `auto_conf` as rustdb.auto.conf, because parameter `id` has changed and does not
+ * fit the others. SETTING_COUNT stands for all parameters. The caller holds Engine.reload_mutex.
+ */
+STATUS conf_check_change_locked(Engine *e, SettingId id, Str auto_conf, Error *err);
 
 /*
  * Tolerates the lines of `text`, which the cluster is about to store as rustdb.conf or rustdb.auto.conf. A value of

@@ -10,6 +10,7 @@
 #include "session/cluster/group_ops.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
+#include "session/engine/conf_check.h"
 #include "session/engine/start_check.h"
 #include "session/replica/engine_cluster.h"
 #include "settings/conf_file.h"
@@ -73,6 +74,9 @@ static Status rewrite_file(Session *s, SettingId id, Str value, bool only_checks
     }
     if (st == ST_OK && after.len > DIRECTORY_FILE_BYTES_MAX) { /* the next start could not read it */
         st = err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" would be too large", AUTO_CONF_NAME);
+    }
+    if (st == ST_OK) {
+        st = conf_check_change_locked(e, id, strbuf_str(&after), &s->error);
     }
     if (st == ST_OK && (granted & ACL_ALTER_SYSTEM) == 0) {
         st = engine_check_start_locked(e, id, strbuf_str(&after), &s->budget, &s->error);
