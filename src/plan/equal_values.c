@@ -97,23 +97,6 @@ static Status find_keys(Planner *p, const Rel *r, Exprs *to)
     return ST_OK;
 }
 
-typedef struct Outside {
-    const Rel *r;
-    bool is_named;
-} Outside;
-
-static void note_column(void *arg, const Column *c)
-{
-    Outside *o = arg;
-    o->is_named |= !rel_has(o->r, c->place);
-}
-
-static bool is_except(const Rel *r)
-{
-    return r->kind == LOGICAL_SET_OPERATION &&
-           (r->l->u.set_operation.kind == LOGICAL_EXCEPT || r->l->u.set_operation.kind == LOGICAL_EXCEPT_ALL);
-}
-
 Status equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *held)
 {
     Exprs keys = {0}, rest = {0};
@@ -122,13 +105,10 @@ Status equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *hel
         return ST_OK;
     }
     for (uint32_t i = 0; i < conds->n; i++) {
-        Outside outside = {.r = r};
         const Expr *e;
         TRY(plan_deeper(p));
         TRY(place_aliases(p, conds->v[i], &e));
-        TRY(rel_columns(p, e, note_column, &outside));
-        const bool is_held = (outside.is_named || r->kind == LOGICAL_WINDOW || is_except(r)) &&
-                             !(e->facts & EXPR_HAS_VOLATILE) && /* which stays anyway, in its written place */
+        const bool is_held = !(e->facts & EXPR_HAS_VOLATILE) && /* which stays anyway, in its written place */
                              equal_values_differ_in(e, keys.v, keys.n);
         TRY(PUSH(p, is_held ? held : &rest, conds->v[i]));
     }

@@ -19,8 +19,7 @@ bool equal_values_are_same(const ValueType *t);
 bool equal_values_differ_in(const Expr *e, const Expr *const *keys, uint32_t n);
 
 /*
- * Moves from `conds` to `held` the conditions that can distinguish equal keys of `r`, and so must stay above it. As in
- * PostgreSQL, a condition that names only columns of `r` may still go below GROUP BY, DISTINCT, UNION and INTERSECT.
+ * Moves from `conds` to `held` the conditions that can distinguish equal keys of `r`, and so must stay above it.
  */
 STATUS equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *held);
 
