@@ -4,6 +4,7 @@ bind_sources = files(
   'coerce.c',
   'cte.c',
   'derive/collation.c',
+  'derive/nested_collation.c',
   'derive/functions_used.c',
   'derive/walk.c',
   'domain.c',

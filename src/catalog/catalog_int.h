@@ -8,6 +8,7 @@
 #include "catalog/shard/far_temp.h"
 #include "catalog/following.h"
 #include "os/thread.h"
+#include "types/earlier_results.h"
 
 enum { OID_ACL_ARRAY = 1034 };
 
@@ -328,14 +329,16 @@ typedef struct StorageRow {
     CatStorage storage;
     Ts valid_from;
     int32_t icu_version; /* collator_library_version() when the storage was created; 0 = not known */
-    bool is_corrected;   /* upgrade/earlier_keys.h; storage_add sets it by the active format, and storage_replace keeps it */
+    Results results;     /* upgrade/earlier_keys.h; storage_add sets it by the active format, and storage_replace keeps it */
     Shape shape;         /* of an index: empty, or see narrow_key.h */
 } StorageRow;
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out); /* ST_NOT_FOUND */
 /* Both read the column icu_version of a row. */
 int32_t storage_icu_version(const HeapValue *row);
-bool storage_is_corrected(const HeapValue *row);
-STATUS storage_set_corrected(Ctx *cx, CatView *v, Oid database, Oid relid, bool is_corrected);
+Results storage_results(const HeapValue *row);
+STATUS storage_set_results(Ctx *cx, CatView *v, Oid database, Oid relid, Results results);
+/* Returns the results that keys get if they are stored under the active format. */
+Results storage_active_results(const Catalog *c);
 /* Sets rel->filled_at (define/filled.h). */
 STATUS storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel);
 STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorage *s, Ts valid_from,
@@ -361,8 +364,12 @@ STATUS sequence_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel);
 
 /* Binds what is in the index's texts into `computed`; all in `a`, which lives as long as the relation. */
 STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatIndex *x);
-/* After that, for keys that are stored: gives them their earlier programs if they need them (upgrade/earlier_keys.h). */
-STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage, CatIndex *x);
+/*
+ * After that, for keys that are stored: sets the collators of records and jsonb, and gives the keys their earlier order
+ * and programs if they need them (upgrade/earlier_keys.h). Without `is_ordered`, only the equality of keys matters.
+ */
+STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage,
+                               bool is_ordered, CatIndex *x);
 bool index_computes_with(const CatIndex *x, int16_t attnum);
 /* Rewrites the texts of indexes for a column's new name. To be called before the column has it. */
 STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);

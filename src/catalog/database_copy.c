@@ -85,7 +85,7 @@ static Status add_storage(Ctx *cx, const Copy *c, Oid oid, const CatStorage *sto
 {
     TRY(storage_add(cx, c->v, c->to->oid, oid, storage, TS_NONE, &old->shape));
     TRY(storage_set_stamp(cx, c->v, c->to->oid, oid, storage_stamp(old->row.values)));
-    return storage_set_corrected(cx, c->v, c->to->oid, oid, old->is_corrected);
+    return storage_set_results(cx, c->v, c->to->oid, oid, old->results);
 }
 
 /* `stored` is the tree that the snapshot sees. REINDEX may have given the index another since. */

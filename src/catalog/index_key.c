@@ -14,6 +14,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/method/long_key.h"
 #include "catalog/objects/collation.h"
+#include "catalog/objects/nested_collation.h"
 #include "catalog/objects/search.h"
 #include "catalog/upgrade/earlier_keys.h"
 #include "types/earlier_results.h"
@@ -92,7 +93,7 @@ static STATUS find_inputs(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_
     return st;
 }
 
-static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys, bool is_earlier, CatComputed *c)
+static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys, Results results, CatComputed *c)
 {
     ColumnId *ids = ARENA_ARRAY(a, ColumnId, c->n_inputs + 1u);
     ValueType *types = ARENA_ARRAY(a, ValueType, c->n_inputs + 1u);
@@ -111,16 +112,32 @@ static STATUS compile(Ctx *cx, Arena *a, const CatRelation *rel, unsigned n_keys
         }
     }
     const ExprLayout layout = {ids, types, c->n_inputs};
-    __auto_type make = is_earlier ? expr_compile_earlier : expr_compile;
-    Status st = n > 0 ? make(cx, a, keys, n, &layout, &c->key_program) : ST_OK;
-    return st == ST_OK && c->predicate != NULL ? make(cx, a, &c->predicate, 1, &layout, &c->predicate_program) : st;
+    TRY(n > 0 ? expr_compile_earlier(cx, a, keys, n, &layout, results, &c->key_program) : ST_OK);
+    return c->predicate != NULL ? expr_compile_earlier(cx, a, &c->predicate, 1, &layout, results, &c->predicate_program)
+                                : ST_OK;
+}
+
+/* Sets c->keys and c->predicate, which live in `a`. */
+static Status bind_texts(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const CatIndex *x, Results results,
+                         CatComputed *c)
+{
+    const Expr *bound[CAT_INDEX_COLUMNS_MAX];
+    Ctx sub = *cx;
+    sub.arena = a;
+    c->keys = ARENA_ARRAY(a, const Expr *, x->n_keys + 1u);
+    if (c->keys == NULL) {
+        return ctx_nomem(cx, x->n_keys * sizeof *c->keys);
+    }
+    TRY(WITH_RESULTS(results, &sub, v->catalog->bind_index(v->catalog->bind_arg, &sub, v, rel, x, bound, &c->predicate)));
+    for (unsigned k = 0, n = 0; k < x->n_keys; k++) {
+        c->keys[k] = x->columns[k].attnum == 0 ? bound[n++] : NULL;
+    }
+    return ST_OK;
 }
 
 STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, CatIndex *x)
 {
-    const Expr *bound[CAT_INDEX_COLUMNS_MAX];
     Ctx sub = *cx;
-    unsigned n = 0;
     if (x->expressions == NULL && x->predicate == NULL) {
         return ST_OK;
     }
@@ -130,24 +147,23 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
     }
     sub.arena = a; /* expressions live as long as the relation */
     CatComputed *c = ARENA_NEW(a, CatComputed);
-    const Expr **keys = ARENA_ARRAY(a, const Expr *, x->n_keys + 1u);
-    if (c == NULL || keys == NULL) {
+    if (c == NULL) {
         return ctx_nomem(cx, sizeof *c);
     }
-    c->keys = keys;
     c->encoding = catalog_encoding(v);
-    Status st = v->catalog->bind_index(v->catalog->bind_arg, &sub, v, rel, x, bound, &c->predicate);
+    Status st = bind_texts(cx, v, a, rel, x, RESULTS_CURRENT, c);
     for (unsigned k = 0; st == ST_OK && k < x->n_keys; k++) {
         if (x->columns[k].attnum == 0) {
             const ValueType declared = x->columns[k].type;
-            keys[k] = bound[n++];
-            x->columns[k].type = keys[k]->type;
-            type_copy_collation(&x->columns[k].type, &declared);
+            x->columns[k].type = c->keys[k]->type;
+            if (!type_nests_texts(x->columns[k].type.oid)) {
+                type_copy_collation(&x->columns[k].type, &declared);
+            }
         }
     }
     st = st == ST_OK ? search_load_for_index(cx, v, a, x->n_keys, c) : st;
     st = st == ST_OK ? find_inputs(&sub, a, rel, x->n_keys, c) : st;
-    st = st == ST_OK ? WITH_RESULTS(false, &sub, compile(&sub, a, rel, x->n_keys, false, c)) : st;
+    st = st == ST_OK ? compile(&sub, a, rel, x->n_keys, RESULTS_CURRENT, c) : st;
     x->computed = c;
     return st;
 }
@@ -155,6 +171,7 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
 typedef struct Corrections {
     Ctx *cx;
     CatView *v;
+    Results stored;
     Status status;
     bool may_apply;
 } Corrections;
@@ -162,7 +179,7 @@ typedef struct Corrections {
 static ExprVisit find_correction(void *arg, const Expr *e)
 {
     Corrections *c = arg;
-    c->status = call_may_be_corrected(c->cx, c->v, e, &c->may_apply);
+    c->status = call_may_be_corrected(c->cx, c->v, c->stored, e, &c->may_apply);
     return c->status != ST_OK || c->may_apply ? EXPR_STOP : EXPR_DESCEND;
 }
 
@@ -172,15 +189,29 @@ static uint32_t count_steps(const CatComputed *c)
            (c->predicate_program != NULL ? expr_program_steps(c->predicate_program) : 0);
 }
 
-/* An earlier program with fewer steps has merged expressions of different collations. */
-STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage, CatIndex *x)
+static Status load_nested_collator(Ctx *cx, CatView *v, Results stored, bool is_ordered, ValueType *io_key)
 {
-    if (x->computed == NULL || storage->is_corrected) {
+    const Collator *collator = NULL;
+    TRY(catalog_nested_collator(cx, v, io_key, &collator));
+    const bool matters = is_ordered ? collator != NULL : !collator_is_deterministic(collator);
+    io_key->collator = !matters ? NULL : stored == RESULTS_CURRENT ? collator : &earlier_nested_order;
+    return ST_OK;
+}
+
+/* An earlier program with fewer steps has merged expressions of different collations. */
+STATUS index_load_earlier_keys(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, const StorageRow *storage,
+                               bool is_ordered, CatIndex *x)
+{
+    for (CatKeyColumn *k = x->columns; k < x->columns + x->n_keys; k++) {
+        TRY(type_nests_texts(k->type.oid) ? load_nested_collator(cx, v, storage->results, is_ordered, &k->type) : ST_OK);
+    }
+    if (x->computed == NULL || storage->results == RESULTS_CURRENT) {
         return ST_OK;
     }
     CatComputed earlier = *x->computed;
-    TRY(compile(cx, a, rel, x->n_keys, true, &earlier));
-    Corrections c = {cx, v, ST_OK, count_steps(&earlier) != count_steps(x->computed)};
+    TRY(bind_texts(cx, v, a, rel, x, RESULTS_BEFORE_8, &earlier));
+    TRY(compile(cx, a, rel, x->n_keys, storage->results, &earlier));
+    Corrections c = {cx, v, storage->results, ST_OK, count_steps(&earlier) != count_steps(x->computed)};
     for (unsigned k = 0; k <= x->n_keys && c.status == ST_OK; k++) {
         const Expr *e = k < x->n_keys ? earlier.keys[k] : earlier.predicate;
         if (e != NULL) {

@@ -64,8 +64,8 @@ STATUS catalog_swap_index_trees(Ctx *cx, CatView *v, Oid table, Oid a, Oid b)
     TRY(cat_delete(cx, v, CAT_rdb_storage, &of_b.row)); /* no two rows may name one object */
     TRY(storage_replace(cx, v, &of_a, &of_b.storage, of_b.valid_from, &of_b.shape));
     TRY(storage_add(cx, v, v->database, b, &of_a.storage, of_a.valid_from, &of_a.shape));
-    TRY(storage_set_corrected(cx, v, v->database, a, of_b.is_corrected));
-    TRY(storage_set_corrected(cx, v, v->database, b, of_a.is_corrected));
+    TRY(storage_set_results(cx, v, v->database, a, of_b.results));
+    TRY(storage_set_results(cx, v, v->database, b, of_a.results));
     return swap_filenodes(cx, v, a, b);
 }
 

@@ -9,6 +9,7 @@ catalog_sources = files(
   'cache.c',
   'read_set.c',
   'objects/collation.c',
+  'objects/nested_collation.c',
   'rights/administrators.c',
   'rights/authorship.c',
   'rights/credentials.c',

@@ -9,6 +9,7 @@
 #include "catalog/objects/foreign.h"
 #include "catalog/objects/constraint.h"
 #include "catalog/objects/libraries.h"
+#include "catalog/objects/nested_collation.h"
 #include "catalog/relation_columns.h"
 #include "catalog/rights/policy.h"
 #include "catalog/objects/publication.h"
@@ -161,6 +162,18 @@ static STATUS identity_default(Load *l, CatColumn *c)
         }
     }
     return st;
+}
+
+/* relation_read_columns does without this, since catalog_nested_collator calls it for each level of a type. */
+static STATUS load_nested_collators(Load *l)
+{
+    for (unsigned i = 0; i < l->rel->n_columns && catalog_has_nested_collations(l->v); i++) {
+        CatColumn *c = &l->rel->columns[i];
+        if (!c->dropped && type_nests_texts(c->value_type.oid)) {
+            TRY(catalog_nested_collator(l->cx, l->v, &c->value_type, &c->value_type.collator));
+        }
+    }
+    return ST_OK;
 }
 
 static STATUS load_columns(Load *l, uint16_t n)
@@ -380,7 +393,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         }
     }
     st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
-    st = st == ST_OK ? index_load_earlier_keys(l->cx, l->v, l->arena, l->rel, &s, x) : st;
+    st = st == ST_OK ? index_load_earlier_keys(l->cx, l->v, l->arena, l->rel, &s, x->method == METHOD_BTREE, x) : st;
     st = st == ST_OK ? index_load_version(l->cx, x, s.icu_version) : st;
     if (st == ST_OK && storage_has_other_stamp(s.row.values)) {
         x->stale_icu = STALE_BY_LIBRARY;
@@ -617,6 +630,7 @@ static STATUS load_parts(Load *l, uint16_t n_columns)
 {
     CatRelation *rel = l->rel;
     Status st = load_columns(l, n_columns);
+    st = st == ST_OK ? load_nested_collators(l) : st;
     if (st == ST_OK && (rel->kind == 'v' || rel->kind == 'm')) {
         st = load_view_text(l);
     }

@@ -12,21 +12,22 @@
 
 enum { MARK_FILLED = 2 }; /* in the valid_from of a table; 1 is that of catalog_note_rows_moved */
 
-enum { CORRECTED = 1 << 24 }; /* in icu_version */
+enum { SINCE_FORMAT_6 = 1 << 24, SINCE_FORMAT_8 = INT32_MIN }; /* in icu_version */
 
 static int32_t versions_of(const HeapValue *row)
 {
     return row[rdb_storage_icu_version].state == HEAP_NULL ? 0 : (int32_t)row[rdb_storage_icu_version].u32;
 }
 
-static HeapValue versions(int32_t icu_version, bool is_corrected)
+static HeapValue versions(int32_t icu_version, Results results)
 {
-    return cat_int4(icu_version | (is_corrected ? CORRECTED : 0));
+    return cat_int4(icu_version | (results < RESULTS_BEFORE_6 ? SINCE_FORMAT_6 : 0) |
+                    (results < RESULTS_BEFORE_8 ? SINCE_FORMAT_8 : 0));
 }
 
 int32_t storage_icu_version(const HeapValue *row)
 {
-    return versions_of(row) & ~(CORRECTED | LIBRARY_STAMP_BITS);
+    return versions_of(row) & ~(SINCE_FORMAT_6 | SINCE_FORMAT_8 | LIBRARY_STAMP_BITS);
 }
 
 int32_t storage_stamp(const HeapValue *row)
@@ -39,9 +40,17 @@ bool storage_has_other_stamp(const HeapValue *row)
     return storage_stamp(row) != 0 && storage_stamp(row) != libraries_stamp();
 }
 
-bool storage_is_corrected(const HeapValue *row)
+Results storage_results(const HeapValue *row)
 {
-    return (versions_of(row) & CORRECTED) != 0;
+    const int32_t bits = versions_of(row);
+    return !(bits & SINCE_FORMAT_6) ? RESULTS_BEFORE_6 : !(bits & SINCE_FORMAT_8) ? RESULTS_BEFORE_8 : RESULTS_CURRENT;
+}
+
+Results storage_active_results(const Catalog *c)
+{
+    return feature_is_active(c, FEATURE_NESTED_COLLATIONS) ? RESULTS_CURRENT
+           : feature_is_active(c, FEATURE_CORRECTED_KEYS)  ? RESULTS_BEFORE_8
+                                                           : RESULTS_BEFORE_6;
 }
 
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out)
@@ -59,7 +68,7 @@ STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *ou
                                 .root = {r[rdb_storage_root].u64}};
     out->valid_from = (Ts){r[rdb_storage_valid_from].u64};
     out->icu_version = storage_icu_version(r);
-    out->is_corrected = storage_is_corrected(r);
+    out->results = storage_results(r);
     return shape_decode(cx, cx->arena, &r[rdb_storage_layouts], &out->shape);
 }
 
@@ -81,7 +90,7 @@ STATUS storage_add(Ctx *cx, CatView *v, Oid database, Oid relid, const CatStorag
 {
     HeapValue row[CAT_COLUMNS_MAX];
     Status st = make_row(cx, database, relid, s, valid_from, shape, row);
-    row[rdb_storage_icu_version] = versions(collator_library_version(), feature_is_active(v->catalog, FEATURE_CORRECTED_KEYS));
+    row[rdb_storage_icu_version] = versions(collator_library_version(), storage_active_results(v->catalog));
     return st == ST_OK ? cat_insert(cx, v, CAT_rdb_storage, row) : st;
 }
 
@@ -93,19 +102,19 @@ STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStor
     Status st =
         make_row(cx, cat_get_oid(&r[rdb_storage_dbid]), cat_get_oid(&r[rdb_storage_relid]), s, valid_from, shape, row);
     const int32_t stamp = storage_stamp(r) != 0 ? libraries_stamp() : 0;
-    row[rdb_storage_icu_version] = versions(collator_library_version() | stamp, old->is_corrected);
+    row[rdb_storage_icu_version] = versions(collator_library_version() | stamp, old->results);
     if (s->object.id.v == old->storage.object.id.v) {
         row[rdb_storage_icu_version] = r[rdb_storage_icu_version];
     }
     return st == ST_OK ? cat_update(cx, v, CAT_rdb_storage, &old->row, row) : st;
 }
 
-STATUS storage_set_corrected(Ctx *cx, CatView *v, Oid database, Oid relid, bool is_corrected)
+STATUS storage_set_results(Ctx *cx, CatView *v, Oid database, Oid relid, Results results)
 {
     StorageRow old;
     TRY(storage_find(cx, v, database, relid, &old));
-    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | storage_stamp(old.row.values), is_corrected)};
-    return old.is_corrected != is_corrected ? cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1) : ST_OK;
+    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | storage_stamp(old.row.values), results)};
+    return old.results != results ? cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1) : ST_OK;
 }
 
 STATUS storage_set_stamp(Ctx *cx, CatView *v, Oid database, Oid relid, int32_t stamp)
@@ -115,7 +124,7 @@ STATUS storage_set_stamp(Ctx *cx, CatView *v, Oid database, Oid relid, int32_t s
         return ST_OK;
     }
     TRY(storage_find(cx, v, database, relid, &old));
-    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | stamp, old.is_corrected)};
+    const CatSet set = {rdb_storage_icu_version, versions(old.icu_version | stamp, old.results)};
     return cat_set(cx, v, CAT_rdb_storage, &old.row, &set, 1);
 }
 
@@ -127,7 +136,7 @@ Status catalog_note_filled(Ctx *cx, CatView *v, Oid table)
     TRY(storage_find(cx, v, v->database, table, &old));
     TRY(cat_delete(cx, v, CAT_rdb_storage, &old.row));
     TRY(storage_add(cx, v, v->database, table, &old.storage, (Ts){MARK_FILLED}, &old.shape));
-    return storage_set_corrected(cx, v, v->database, table, old.is_corrected);
+    return storage_set_results(cx, v, v->database, table, old.results);
 }
 
 Status storage_load_filled_at(Ctx *cx, CatView *v, const StorageRow *storage, CatRelation *rel)

@@ -52,7 +52,7 @@ static bool same_step(const Step *a, const Step *b)
     for (uint32_t i = 0; i < a->nargs && same; i++) {
         const ValueType *x = &a->expr->args[i]->type, *y = &b->expr->args[i]->type;
         same = a->args[i] == b->args[i] && type_declared(x) == type_declared(y) &&
-               (x->collation == y->collation || wants_earlier_results);
+               ((x->collation == y->collation && (x->collation != 0 || x->collator == y->collator)) || wanted_results == RESULTS_BEFORE_6);
     }
     return same;
 }
@@ -501,16 +501,16 @@ uint32_t expr_program_steps(const ExprProgram *p)
 }
 
 Status expr_compile_earlier(Ctx *cx, Arena *arena, const Expr *const *exprs, uint32_t n, const ExprLayout *layout,
-                            const ExprProgram **out_program)
+                            Results results, const ExprProgram **out_program)
 {
     const ExprProgram *program = NULL;
-    TRY(WITH_RESULTS(true, cx, expr_compile(cx, arena, exprs, n, layout, &program)));
-    ((ExprProgram *)(uintptr_t)program)->is_earlier = true; /* Nobody else has it yet. */
+    TRY(WITH_RESULTS(results, cx, expr_compile(cx, arena, exprs, n, layout, &program)));
+    ((ExprProgram *)(uintptr_t)program)->results = results; /* Nobody else has it yet. */
     *out_program = program;
     return ST_OK;
 }
 
 bool expr_program_is_earlier(const ExprProgram *program)
 {
-    return program != NULL && program->is_earlier;
+    return program != NULL && program->results != RESULTS_CURRENT;
 }

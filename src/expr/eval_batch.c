@@ -35,7 +35,7 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
 static __attribute__((noinline)) Status eval_earlier(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n,
                                                      const Vector **out)
 {
-    return WITH_RESULTS(true, s->cx, step_eval(s, id, sel, n, out));
+    return WITH_RESULTS(s->program->results, s->cx, step_eval(s, id, sel, n, out));
 }
 
 static inline Status eval_root(ExprState *s, uint32_t i, const uint16_t *sel, uint32_t n, const Vector **out)
@@ -44,7 +44,8 @@ static inline Status eval_root(ExprState *s, uint32_t i, const uint16_t *sel, ui
     if (UNLIKELY(s->refs.are_met) && s->program->steps[id].kind == STEP_COLUMN && root_passes_references(s, i)) {
         return step_eval_unread(s, id, sel, n, out);
     }
-    return UNLIKELY(s->program->is_earlier) ? eval_earlier(s, id, sel, n, out) : step_eval(s, id, sel, n, out);
+    return UNLIKELY(s->program->results != RESULTS_CURRENT) ? eval_earlier(s, id, sel, n, out)
+                                                            : step_eval(s, id, sel, n, out);
 }
 
 static Status project_batch(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint32_t n, const Vector **out)

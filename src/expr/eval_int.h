@@ -65,7 +65,7 @@ struct ExprProgram {
     uint32_t args_max;
     uint32_t depth_max; /* of nested scopes */
     uint32_t ncolumns;
-    bool is_earlier; /* earlier_program.h */
+    uint8_t results;      /* Results (earlier_program.h) */
     bool handles_strings; /* a step computes a string for each row, or passes one to a function */
 };
 

@@ -275,6 +275,7 @@ Status expr_of_composite(const ExprBuilder *b, const Expr *records, Oid type, co
         return expr_nomem(b);
     }
     copy->type.domain = type;
+    copy->derivation = EXPR_NOT_DERIVED; /* The type brings the collations of its attributes. */
     *out = expr_seal(copy);
     return ST_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * maintenance/renew_keys.c: the part of the upgrade to format 6 that renews earlier keys (catalog/upgrade/earlier_keys.h).
+ * maintenance/renew_keys.c: the part of an upgrade that renews earlier keys (catalog/upgrade/earlier_keys.h).
  *
  * Each group renews its own, and each index or partition key has a transaction of its own. One that fails keeps its
  * earlier keys and is logged. An upgraded directory is looked through at every start and promotion, which also finishes
@@ -102,7 +102,7 @@ static Status list_databases(void *arg, Ctx *cx, CatView *v)
     Renewal *r = arg;
     CatRowSet set = {0};
     bool may_exist = false;
-    TRY(feature_was_inactive(cx, v, FEATURE_CORRECTED_KEYS, &may_exist));
+    TRY(feature_was_inactive(cx, v, FEATURE_NESTED_COLLATIONS, &may_exist));
     if (may_exist && feature_is_active(v->catalog, FEATURE_CORRECTED_KEYS)) {
         TRY(cat_find(cx, v, pg_database_oid_index, NULL, 0, &set));
     }

@@ -20,7 +20,7 @@ static Status evaluate_using(PlRun *run, const PlQuery *query, FrameArguments *o
         PlValue value = {0};
         TRY(pl_eval(run, item->expr, NULL, &value));
         types[out->n] = *value.type;
-        if (value.type->collation != 0 && value.type->domain == 0 && !wants_earlier_results) {
+        if (value.type->collation != 0 && value.type->domain == 0 && wanted_results != RESULTS_BEFORE_6) {
             types[out->n].collation = value_type_of(value.type->oid).collation; /* USING passes only the type. */
             types[out->n].collator = NULL;                                      /* The binder looks it up. */
         }

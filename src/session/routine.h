@@ -42,7 +42,7 @@ typedef struct Routine {
     uint32_t n_inputs;
     uint32_t n_outputs;
     Oid collation;   /* of the call's arguments, which parameters and variables take; 0: each has that of its type */
-    bool is_earlier; /* it serves types/earlier_results.h, so its plans may hold such results */
+    uint8_t results; /* the Results that it serves, and that its plans may hold (types/earlier_results.h) */
 
     /* The actual type of the value, or of each member of the set. void for a procedure without output parameters. */
     ValueType result;

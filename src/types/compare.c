@@ -276,7 +276,7 @@ static uint64_t hash_value(const ValueType *t, const void *v)
     }
     case OID_TIMETZ:
         return mix64((uint64_t)((const TimeTz *)v)->time_us ^ mix64((uint64_t)((const TimeTz *)v)->zone_s));
-    case OID_RECORD: return record_hash(v);
+    case OID_RECORD: return record_hash(t, v);
     default: break;
     }
     const TypeOps *ops = type_ops(t->oid);
@@ -438,7 +438,7 @@ void type_key(const ValueType *t, const void *v, StrBuf *out)
         strbuf_append(out, strview_ptr(v), 4);
         return;
     case OID_INTERVAL: key_i128(out, interval_span(v)); return;
-    case OID_RECORD: record_key(v, out); return;
+    case OID_RECORD: record_key(t, v, out); return;
     case OID_INET:
     case OID_CIDR: inet_key(v, out); return;
     case OID_TIMETZ:

@@ -5,7 +5,7 @@
 
 #include "types/text/regex_int.h"
 
-thread_local bool wants_earlier_results;
+thread_local Results wanted_results;
 
 /* SIMILAR TO, whose patterns begin so, has misread some brackets. */
 bool regex_keeps_matches(Str pattern)

@@ -1,10 +1,12 @@
 /*
- * types/earlier_results.h: computing as releases before format 6 did.
+ * types/earlier_results.h: computing as earlier releases did.
  *
  * Format 6 corrects three results: matches of regular expressions, the collation of a routine's parameters, and
- * subexpressions that differ only in COLLATE. The keys of an index or of partitions that were stored before must be
- * computed as they were until they are renewed (catalog/upgrade/earlier_keys.h). That reaches into every routine that a
- * key calls, so it is a state of the thread, which the key's program sets while it runs (expr/earlier_program.h).
+ * subexpressions that differ only in COLLATE. Format 8 corrects the collations inside records and jsonb.
+ *
+ * The keys of an index or of partitions that were stored before must be computed as they were until they are renewed
+ * (catalog/upgrade/earlier_keys.h). That reaches into every routine that a key calls, so it is a state of the thread,
+ * which the key's program sets while it runs (expr/earlier_program.h).
  */
 #ifndef RDB_TYPES_EARLIER_RESULTS_H
 #define RDB_TYPES_EARLIER_RESULTS_H
@@ -12,15 +14,18 @@
 #include "base/guard.h"
 #include "base/str.h"
 
-extern thread_local bool wants_earlier_results;
+/* Each lacks the corrections that those before it lack. */
+typedef enum Results : uint8_t { RESULTS_CURRENT, RESULTS_BEFORE_8, RESULTS_BEFORE_6 } Results;
+
+extern thread_local Results wanted_results;
 
 /* The Status of `call`, which runs in that state. The guard lets no failed assertion skip its end. */
-#define WITH_RESULTS(are_earlier, cx, call)                                                                            \
+#define WITH_RESULTS(results, cx, call)                                                                                \
     __extension__({                                                                                                    \
-        const bool were_earlier_ = wants_earlier_results;                                                              \
-        wants_earlier_results = (are_earlier);                                                                         \
+        const Results outer_results_ = wanted_results;                                                                 \
+        wanted_results = (results);                                                                                    \
         const Status with_results_ = GUARDED(cx, call);                                                                \
-        wants_earlier_results = were_earlier_;                                                                         \
+        wanted_results = outer_results_;                                                                               \
         with_results_;                                                                                                 \
     })
 

@@ -142,6 +142,7 @@ types_sources = files(
   'text/bytea.c',
   'text/collator.c',
   'text/collator_order.c',
+  'text/nested_collator.c',
   'text/glibc_order.c',
   'text/database_bytes.c',
   'text/encoding.c',

@@ -13,6 +13,7 @@
 #include "types/range/range.h"
 #include "types/registry_batch.h"
 #include "types/srf.h"
+#include "types/text/nested_collator.h"
 
 #define FN_ARGS(...) ((const Oid[]){__VA_ARGS__})
 
@@ -693,7 +694,7 @@ Oid type_array(Oid element)
 ValueType type_of_elements(const ValueType *array, Oid element)
 {
     ValueType t = value_type_of(element);
-    t.collator = t.collation != 0 ? array->collator : NULL;
+    t.collator = t.collation != 0 || type_nests_texts(element) ? array->collator : NULL;
     t.collation = t.collation != 0 && array->collation != 0 ? array->collation : t.collation;
     return t;
 }

@@ -8,15 +8,18 @@ clients: $(CLIENT_STEPS)
 
 $(CLIENT_STEPS): plugin deps-test deps-oracle
 
-# Release 0.4, the last one whose indexes can hold results that have since been corrected.
+# Release 0.4, the last one whose indexes lack the corrections of format 6.
 LAST_WITH_EARLIER_KEYS := ba6d4697
 # It must pass the test of its compatibility level too.
 RELEASE_0_5 := d39cd759
+# Release 0.6, the last one that compares the texts inside records and jsonb by their bytes.
+LAST_WITH_EARLIER_NESTED_KEYS := 9611c84cf
 
 upgrade-from-%:
 	$(call build_release,$*,$(BUILD)-previous/$*,$(OLD_NODE_SETUP))
 	tests/clients/rolling_upgrade.py $(BUILD)-previous/$*/rustdb $(BUILD)/rustdb
 	$(if $(filter $*,$(LAST_WITH_EARLIER_KEYS)),tests/clients/earlier_keys.py $(BUILD)-previous/$*/rustdb $(BUILD)/rustdb)
+	$(if $(filter $*,$(LAST_WITH_EARLIER_NESTED_KEYS)),tests/clients/earlier_nested_keys.py $(BUILD)-previous/$*/rustdb $(BUILD)/rustdb)
 	$(if $(filter $*,$(RELEASE_0_5)),/usr/bin/python3 tests/wire/test_level_0_5.py $(BUILD)-previous/$*/rustdb)
 
 clients-drivers:

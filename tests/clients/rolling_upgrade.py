@@ -348,6 +348,19 @@ TRIALS = {
                END LOOP;
                COMMIT; SET LOCAL enable_seqscan = off; PERFORM pg_sleep(0.1);
            END LOOP; RAISE 'the index is not rebuilt'; END $$""", None),
+    "NESTED_COLLATIONS": Trial(
+        """CREATE TYPE {0}.label AS (name text COLLATE "en-x-icu"); CREATE TABLE {0}.tag (id int, l {0}.label) {1};
+           CREATE INDEX ON {0}.tag (l)""",
+        """INSERT INTO {0}.tag SELECT i, ROW(chr(65 + i % 2 * 32 + i))::{0}.label FROM generate_series(1, 20) i;
+           SET LOCAL enable_seqscan = off;
+           SELECT count(*) = (SELECT count(*) FILTER (WHERE l > ROW('h')::{0}.label) FROM {0}.tag)
+           FROM {0}.tag WHERE l > ROW('h')::{0}.label""",
+        """DO $$ DECLARE line text; BEGIN SET LOCAL enable_seqscan = off; FOR i IN 1..900 LOOP
+               FOR line IN EXECUTE 'EXPLAIN SELECT FROM {0}.tag WHERE l > ROW(''h'')::{0}.label' LOOP
+                   IF line LIKE '%tag_l_idx%' THEN ASSERT ROW('a')::{0}.label < ROW('B')::{0}.label; RETURN; END IF;
+               END LOOP;
+               COMMIT; SET LOCAL enable_seqscan = off; PERFORM pg_sleep(0.1);
+           END LOOP; RAISE 'the index is not rebuilt'; END $$""", None),
 }
 DISTRIBUTED = "WITH (distributed_by = 'id', shards = 8)"
 

@@ -67,6 +67,7 @@ wire_scripts = [
   'test_limits',
   'test_large_objects',
   'test_locales',
+  'test_nested_collations',
   'test_regex',
   'test_templates',
   'test_tenants',

@@ -6,6 +6,7 @@
  */
 #include "bind/derive/collation.h"
 
+#include "bind/derive/nested_collation.h"
 #include "os/thread.h"
 #include "types/user_fn.h"
 
@@ -228,6 +229,50 @@ static Status bring_pairs(Binder *b, Expr *e)
     return ST_OK;
 }
 
+/* ---- records ---- */
+
+static Status bring_record(Binder *b, Expr *e, uint32_t i, const Expr *deciding)
+{
+    const Expr **slot = (const Expr **)(uintptr_t)&e->args[i]; /* The array is the node's own. */
+    return type_holds_records((*slot)->type.oid) && !works_alike(e, (*slot)->type.collator, deciding->type.collator)
+               ? expr_collate_as(&b->c.b, *slot, &deciding->type, slot)
+               : ST_OK;
+}
+
+/* Brings the records that the node may compare with each other to the same collations. */
+static Status bring_records(Binder *b, Expr *e, const Expr *deciding)
+{
+    const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;
+    const bool compares = e->kind == EXPR_MIN_MAX || (fn != NULL && user_fn(fn) == NULL && fn->variadic != OID_ANY);
+    const uint32_t pairs = e->kind == EXPR_ROW_COMPARE ? e->nargs / 2 : 0;
+    for (uint32_t i = 0; i < e->nargs && compares; i++) {
+        TRY(bring_record(b, e, i, deciding));
+    }
+    for (uint32_t i = 0; i < pairs; i++) {
+        const Expr *of_pair = bind_deciding_record(b, bind_deciding_record(b, NULL, e->args[i]), e->args[pairs + i]);
+        TRY(bring_record(b, e, i, of_pair));
+        TRY(bring_record(b, e, pairs + i, of_pair));
+    }
+    return ST_OK;
+}
+
+static Status derive_nested(Binder *b, Expr *e)
+{
+    const Expr *deciding = NULL;
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        deciding = is_operand(e, i) ? bind_deciding_record(b, deciding, e->args[i]) : deciding;
+    }
+    TRY(bring_records(b, e, deciding));
+    if (!type_nests_texts(e->type.oid) || e->kind == EXPR_COLLATE) {
+        return ST_OK;
+    }
+    const FnRow *fn = has_call(e) ? e->u.call->call.fn : NULL;
+    const bool is_new_record = fn != NULL && e->kind != EXPR_NULLIF && fn->rettype == OID_RECORD;
+    return bind_nested_collator_of_node(b, is_new_record ? NULL : deciding, e);
+}
+
+/* ---- calls ---- */
+
 /* The kernel was resolved before the operands had their collations. */
 static Status update_call(const Binder *b, Expr *e)
 {
@@ -307,7 +352,7 @@ static Status derive_result(const Binder *b, Expr *e, const Derived *input)
     if (!collatable || (input->how == EXPR_DERIVED_CONFLICT && !has_own_collation(e))) {
         e->derivation = collatable ? EXPR_DERIVED_CONFLICT : EXPR_DERIVED_NONE;
         e->type.collation = 0;
-        e->type.collator = NULL;
+        e->type.collator = type_nests_texts(e->type.oid) ? e->type.collator : NULL;
         return ST_OK;
     }
     if (input->winner != NULL && !has_own_collation(e)) {
@@ -337,6 +382,7 @@ Status bind_collations(Binder *b, const Expr *tree)
     TRY(input.winner != NULL ? bring_operands(b, e, &input) : ST_OK);
     TRY(e->kind == EXPR_ROW_COMPARE ? bring_pairs(b, e) : ST_OK);
     TRY(derive_result(b, e, &input));
+    TRY(derive_nested(b, e));
     if (has_call(e)) {
         TRY(update_call(b, e));
         give_if_derived(e->u.call->call.fn, &input);
@@ -359,12 +405,17 @@ Status bind_key_collation(Binder *b, const Expr *key)
 Status bind_common_collation(Binder *b, const Expr *const *values, uint32_t n, bool needed, ValueType *io_type)
 {
     Derived common = {.how = EXPR_DERIVED_NONE};
-    if (!is_collatable(io_type)) {
+    const Expr *deciding = NULL;
+    if (!is_collatable(io_type) && !type_nests_texts(io_type->oid)) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(bind_collations(b, values[i]));
         TRY(combine(b, values[i], &common));
+        deciding = bind_deciding_record(b, deciding, values[i]);
+    }
+    if (type_nests_texts(io_type->oid)) {
+        return bind_nested_collator(b, deciding, io_type);
     }
     if (common.how == EXPR_DERIVED_CONFLICT) {
         return needed ? refuse_conflict(b, common) : set_collation(b, 0, io_type);

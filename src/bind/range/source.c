@@ -8,6 +8,7 @@
 
 #include "bind/bind_int.h"
 #include "bind/derive/collation.h"
+#include "bind/derive/nested_collation.h"
 #include "catalog/rights/authorship.h"
 #include "expr/fold.h"
 #include "types/srf.h"
@@ -133,6 +134,7 @@ static Status new_rows(Binder *b, Scope *s, LogicalKind kind, const RecordFields
         if (type->collation != 0 && catalog->collator != NULL) {
             TRY(catalog->collator(catalog->arg, b->cx, type->collation, &type->collator));
         }
+        TRY(type_nests_texts(type->oid) ? bind_nested_collator(b, NULL, type) : ST_OK);
         TRY(bind_new_column(b, s, NULL, columns[i].name, &columns[i].id));
     }
     TRY(bind_logical(b, kind, io->root, NULL, &io->root));

@@ -549,7 +549,7 @@ static Status as_parameters(Binder *b, const Body *body, const Expr *call, const
         while (!routine_mode_is_input(declared->mode)) {
             declared++;
         }
-        if (declared->type.collation == 0 || wants_earlier_results) {
+        if (declared->type.collation == 0 || wanted_results == RESULTS_BEFORE_6) {
             continue;
         }
         TRY(expr_const_null(&b->c.b, body->is_stored ? &declared->type : &body->fn->args[i].type, &parameter));

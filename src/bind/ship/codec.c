@@ -7,6 +7,7 @@
 #include "base/varint.h"
 #include "base/work.h"
 #include "bind/ship/ship_int.h"
+#include "catalog/objects/nested_collation.h"
 #include "os/thread.h"
 
 enum { NUMERIC_DIGITS_MAX = 38 };
@@ -336,6 +337,37 @@ static bool is_type(const ValueType *t)
            (t->phys == row->phys || (row->phys == P_NONE && t->phys == P_STR));
 }
 
+enum { COLLATOR_NESTED = 2 }; /* in the place of the flag of ship_collator */
+
+static void ship_collator_of(Ship *s, Oid collation, const Collator **io);
+
+/* The collator of a record or a jsonb value travels as the collations of its fields (types/text/nested_collator.h). */
+static void ship_nested_collator(Ship *s, const Collator **io)
+{
+    const uint32_t n = (uint32_t)ship_number(s, s->is_taking ? 0 : (*io)->n_fields, UINT16_MAX);
+    const CollatorField *known = s->is_taking ? NULL : (*io)->fields;
+    CollatorField *fields = SHIP_ARRAY(s, known, n);
+    for (uint32_t i = 0; i < n && ship_deeper(s); i++) {
+        ship_u32(s, &fields[i].collation);
+        ship_collator_of(s, fields[i].collation, &fields[i].collator);
+    }
+    const BindCatalog *c = s->is_taking ? s->env->catalog : NULL;
+    if (s->is_taking && ship_expect(s, c != NULL && c->view != NULL, "collation")) {
+        ship_try(s, collator_of_record(s->cx, catalog_locale_order(c->view), fields, n, io));
+    }
+}
+
+/* A type without a collation has a collator only under FEATURE_NESTED_COLLATIONS. */
+static void ship_collator_of(Ship *s, Oid collation, const Collator **io)
+{
+    if (collation != 0) {
+        ship_collator(s, collation, io);
+    } else if (ship_number(s, collator_order(*io) != NULL ? COLLATOR_NESTED : 0, COLLATOR_NESTED) == COLLATOR_NESTED) {
+        ship_nested_collator(s, io);
+    }
+    judge_row(s, pg_collation_oid_index, pg_collation_collnamespace, collation);
+}
+
 static void type_fields(Ship *s, ValueType *t)
 {
     ship_u32(s, &t->oid);
@@ -345,11 +377,10 @@ static void type_fields(Ship *s, ValueType *t)
     SHIP_UP_TO(s, t->precision, NUMERIC_DIGITS_MAX);
     ship_i16(s, &t->scale);
     ship_u32(s, &t->domain);
-    ship_collator(s, t->collation, &t->collator);
+    ship_collator_of(s, t->collation, &t->collator);
     ship_expect(s, is_type(t), "type");
     judge_type(s, t->oid);
     judge_type(s, t->domain);
-    judge_row(s, pg_collation_oid_index, pg_collation_collnamespace, t->collation);
 }
 
 static uint64_t type_hash_of(const ValueType *t)

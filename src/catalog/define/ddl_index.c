@@ -431,7 +431,7 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid)
         TxnFresh fresh = txn_fresh_begin(v->txn);
         Ts now = txn_snapshot_ts(v->txn);
         txn_fresh_end(v->txn, fresh);
-        old.is_corrected = feature_is_active(v->catalog, FEATURE_CORRECTED_KEYS);
+        old.results = storage_active_results(v->catalog);
         st = storage_replace(cx, v, &old, &s, now, shape);
     }
     if (st == ST_OK) {

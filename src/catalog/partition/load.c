@@ -127,10 +127,10 @@ static Status load_key(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, Ca
         TRY(index_key_load_collator(cx, v, &p->key.columns[i]));
     }
     TRY(index_load_computed(cx, v, a, rel, &p->key));
-    if (p->key.computed != NULL) {
+    if (index_may_have_earlier_keys(&p->key)) {
         StorageRow storage;
         TRY(storage_find(cx, v, v->database, rel->oid, &storage));
-        TRY(index_load_earlier_keys(cx, v, a, rel, &storage, &p->key));
+        TRY(index_load_earlier_keys(cx, v, a, rel, &storage, p->strategy == PARTITION_RANGE, &p->key));
         p->has_own_rules = index_has_earlier_keys(&p->key);
     }
     return apply_classes(cx, v, a, rel, p);

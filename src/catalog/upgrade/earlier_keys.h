@@ -1,5 +1,5 @@
 /*
- * catalog/upgrade/earlier_keys.h: stored keys whose expressions may give other results since format 6.
+ * catalog/upgrade/earlier_keys.h: stored keys that the corrections of formats 6 and 8 may change.
  *
  * Key idea: the storage of an index or a partitioned table records whether its keys have the corrected results. If not,
  * and a correction may concern them, it has *earlier keys*: they go on being computed as before (types/earlier_results.h).
@@ -15,20 +15,21 @@
 #include "catalog/catalog.h"
 #include "expr/earlier_program.h"
 
+/* The collator of a key whose nested texts are still in the order of their bytes, against their collations. */
+extern const Collator earlier_nested_order;
+
 /* Returns whether an index or a partition key is still computed with the results from before the corrections. */
-static inline bool index_has_earlier_keys(const CatIndex *x)
-{
-    return x->computed != NULL && (expr_program_is_earlier(x->computed->key_program) ||
-                                   expr_program_is_earlier(x->computed->predicate_program));
-}
+bool index_has_earlier_keys(const CatIndex *x);
+/* Returns whether it has expressions or nested texts, without which no correction concerns it. */
+bool index_may_have_earlier_keys(const CatIndex *x);
 
 /*
- * Sets *io_may if the function that this node calls may give another result than before. It errs towards yes: the body
+ * Sets *io_may if this node may give another result than it did with the `stored` ones. It errs towards yes: the body
  * of a routine is judged by its words, and by all routines that have one of them as their name.
  */
-STATUS call_may_be_corrected(Ctx *cx, CatView *v, const Expr *node, bool *io_may);
+STATUS call_may_be_corrected(Ctx *cx, CatView *v, Results stored, const Expr *node, bool *io_may);
 /*
- * Returns whether the node calls a built-in function that may give another result than before. Unlike
+ * Returns whether the node calls a built-in function that may give another result than before format 6. Unlike
  * call_may_be_corrected, it does not consider user-defined routines.
  */
 bool builtin_may_be_corrected(Ctx *cx, const Expr *node);
@@ -39,7 +40,7 @@ typedef struct UncorrectedKeys {
 } UncorrectedKeys;
 typedef VEC(UncorrectedKeys) UncorrectedKeysVec;
 
-/* Appends the indexes and partition keys of the view's database that have expressions not recorded as corrected. */
+/* Appends the indexes and partition keys of the view's database that may lack a correction of the active format. */
 STATUS catalog_find_uncorrected_keys(Ctx *cx, CatView *v, UncorrectedKeysVec *io_found);
 /* Records that an index or a partition key has the corrected results. The caller has locked the table. */
 STATUS catalog_note_corrected_keys(Ctx *cx, CatView *v, UncorrectedKeys keys);

@@ -23,6 +23,31 @@ static Status check_partitions(Ddl *d, const CatRelation *table)
     return ddl_touch_subtree(d, table->oid);
 }
 
+/* The bounds were valid in the earlier order. The table is loaded again here, with the corrected one. */
+static Status check_bounds(Ddl *d, Oid oid)
+{
+    const CatRelation *table = NULL;
+    bool are_valid = true;
+    TRY(ddl_again(d, oid, &table));
+    const CatPartitioning *p = table->partitioning;
+    for (uint32_t i = 0; p->strategy == PARTITION_RANGE && i < p->n_bounded; i++) {
+        const Partition *part = &p->partitions[i];
+        are_valid &= str_cmp(part->lower, part->upper) < 0 && (i == 0 || str_cmp(part[-1].upper, part->lower) <= 0);
+    }
+    for (uint32_t i = 1; i < p->n_listed; i++) {
+        const PartitionListed *value = &p->listed[i];
+        are_valid &= value[-1].partition == value->partition || !str_eq(value[-1].key, value->key);
+    }
+    if (are_valid) {
+        return ST_OK;
+    }
+    const Status st =
+        ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                 "partitions of \"%s\" are empty or overlap under the collations of its key", table->name);
+    err_hint(d->cx->err, "Create the table again with other bounds, and copy its rows.");
+    return st;
+}
+
 static Status renew(Ddl *d, UncorrectedKeys keys)
 {
     const CatRelation *table = NULL;
@@ -44,7 +69,8 @@ static Status renew(Ddl *d, UncorrectedKeys keys)
              is_index ? "rebuilding index" : "checking the partitions of", x->name);
     if (!is_index) {
         TRY(check_partitions(d, table));
-        return catalog_note_corrected_keys(d->cx, d->v, keys);
+        TRY(catalog_note_corrected_keys(d->cx, d->v, keys));
+        return check_bounds(d, keys.table);
     }
     ddl_begin_progress(d, SYS_REINDEX, keys.table, keys.relation);
     TRY(catalog_reset_index(d->cx, d->v, keys.relation));

@@ -21,6 +21,7 @@
 #include "session/plan_cache/plan_tables.h"
 #include "types/search/config.h"
 #include "types/text/collator.h"
+#include "types/text/nested_collator.h"
 #include "types/user_fn.h"
 
 enum { CONSUMER_NAME_BYTES = 24 };
@@ -181,6 +182,7 @@ typedef struct FunctionWalk {
     Work *work;
     Status failed;
     bool may_be_corrected; /* releases before format 6 may have stored other results */
+    bool nests_collations; /* so may those before format 8 */
 } FunctionWalk;
 
 static bool names_search_object(const Expr *e)
@@ -209,18 +211,20 @@ static ExprVisit stamp_call(void *arg, const Expr *e)
     }
     walk->may_be_corrected |=
         e->kind == EXPR_COLLATE || u != NULL || builtin_may_be_corrected(&walk->work->session->cx, e);
+    walk->nests_collations |= type_nests_texts(e->type.oid) && e->type.collator != NULL;
     return walk->failed == ST_OK ? EXPR_DESCEND : EXPR_STOP;
 }
 
 /* A row that a function's old body has added to a sum cannot be taken back by its new one. */
 static Status stamp_functions(Work *w, const LogicalQuery *query)
 {
-    FunctionWalk walk = {w, ST_OK, false};
+    FunctionWalk walk = {.work = w};
     w->functions = 0;
     TRY(logical_walk_exprs(query, stamp_call, &walk, &w->session->error));
     if (walk.may_be_corrected) { /* Until the feature is active, such a release may compute a shard's part. */
         w->functions = mix64(w->functions + 1 + feature_is_active(w->session->view.catalog, FEATURE_CORRECTED_KEYS));
     }
+    w->functions = walk.nests_collations ? mix64(w->functions + 1) : w->functions;
     return walk.failed;
 }
 

@@ -111,7 +111,8 @@ static Status copy_bound(Planner *p, const Expr *cond, const Expr *key, const Ex
 
 Status join_copy_range(const Group *g, const Expr *key, const Expr *column, Exprs *io_conds)
 {
-    if (key->type.collation != 0) { /* A condition may name a collation under which equal strings differ. */
+    /* A condition may have a collation under which equal strings differ. */
+    if (key->type.collation != 0 || type_holds_records(key->type.oid)) {
         return ST_OK;
     }
     for (const Leaf *l = g->v; l < g->v + g->n; l++) {

@@ -191,7 +191,8 @@ static bool bounds_give_order(const Scanning *s, const PlanOrder *order)
     const CatPartitioning *top = s->h->members[0].rel->partitioning;
     const int16_t attribute = s->r->l->u.scan.attributes[plan_column(s->p, order->keys[0]->u.column)->index];
     bool yes = top != NULL && top->strategy == PARTITION_RANGE && top->key.columns[0].attnum == attribute &&
-               top->key.columns[0].type.collation == order->keys[0]->type.collation && !top->has_own_rules &&
+               top->key.columns[0].type.collation == order->keys[0]->type.collation &&
+               top->key.columns[0].type.collator == order->keys[0]->type.collator && !top->has_own_rules &&
                (top->key.n_keys == 1 || order->n == 1);
     for (uint32_t i = 0; yes && i < s->n_chosen; i++) {
         yes = s->h->members[s->chosen[i]].parent == 0 &&

@@ -37,7 +37,8 @@ static Status find_comparison(const Planner *p, const Expr *cond, ColumnId colum
     const int side = expr_is_row_free(cond->args[0]);
     const bool is_equality = found && (out->kind == EXPR_BOUND_EQ || out->kind == EXPR_BOUND_IN);
     if (found && out->exact && out->value == cond->args[1 - side] && may_come_first(out->value) &&
-        (is_equality ? collator_is_deterministic(out->collator) : cond->args[side]->type.collation == 0)) {
+        (is_equality ? collator_is_deterministic(out->collator)
+                     : cond->args[side]->type.collation == 0 && out->collator == NULL)) {
         *out_side = side;
     }
     return ST_OK;

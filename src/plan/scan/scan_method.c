@@ -14,6 +14,7 @@
 #include "expr/fold.h"
 #include "plan/estimate/estimate.h"
 #include "plan/scan/scan.h"
+#include "types/text/collator.h"
 
 typedef struct Found {
     MethodCondition condition;
@@ -39,9 +40,11 @@ Status scan_is_method_key(const Scan *s, const Match *m, uint32_t k, const Expr 
 {
     const CatKeyColumn *key = &m->index->columns[k];
     const Expr *column = call->args[arg];
+    const Collator *collator = call->u.call->call.args[arg].collator;
     *out = false;
     if ((key->attnum > 0 && s->ids[key->attnum] == 0) ||
-        (key->type.collation != 0 && call->u.call->call.args[arg].collator != key->type.collator)) {
+        (key->type.collation != 0 ? collator != key->type.collator
+                                  : !collator_same_equality(collator, key->type.collator))) {
         return ST_OK;
     }
     TRY(key->attnum == 0 ? index_condition(s->p, column, m->keys[k], &column) : ST_OK);

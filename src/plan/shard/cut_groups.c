@@ -178,7 +178,9 @@ static Status combine(Halves *h, const Expr *call, const Expr **out)
     }
     if (how == COMBINE_SAME) {
         TRY(add_call(c, &h->lower, call, out));
-        TRY(call->type.collation != 0 ? expr_order_as(&c->p.b, *out, &call->args[0]->type, out) : ST_OK);
+        TRY(call->type.collation != 0 || call->type.collator != NULL
+                ? expr_order_as(&c->p.b, *out, &call->args[0]->type, out)
+                : ST_OK);
         TRY(make_call(c, call->u.aggregate->fn, NULL, *out, &call->type, out));
         return add_call(c, &h->upper, *out, out);
     }

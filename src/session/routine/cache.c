@@ -309,7 +309,7 @@ Status routine_validate(Session *s, Oid oid)
 static Oid collation_of(const UserFn *call)
 {
     Oid collation = 0;
-    for (uint32_t i = 0; call != NULL && !wants_earlier_results && i < call->row.nargs; i++) {
+    for (uint32_t i = 0; call != NULL && wanted_results != RESULTS_BEFORE_6 && i < call->row.nargs; i++) {
         const Oid own = call->args[i].type.collation;
         if (own != 0 && collation != 0 && own != collation) {
             return 0;
@@ -323,7 +323,7 @@ static Oid collation_of(const UserFn *call)
 
 static uint64_t key_of(Oid oid, const UserFn *call, Oid table, Oid collation)
 {
-    uint64_t key = ((uint64_t)oid << 32 | table) ^ mix64((uint64_t)collation << 1 | wants_earlier_results);
+    uint64_t key = ((uint64_t)oid << 32 | table) ^ mix64((uint64_t)collation << 2 | wanted_results);
     key += call != NULL ? (uint8_t)call->row.volatility : 0;
     for (uint32_t i = 0; call != NULL && i < call->n_params + call->columns.n; i++) {
         key = key * 1000003 +
@@ -339,8 +339,7 @@ static bool is_same_type(const ValueType *a, const ValueType *b)
 
 static bool is_for(const Routine *r, Oid oid, const UserFn *call, Oid table, Oid collation)
 {
-    bool same = r->oid == oid && r->trigger_table == table && r->collation == collation &&
-                r->is_earlier == wants_earlier_results;
+    bool same = r->oid == oid && r->trigger_table == table && r->collation == collation && r->results == wanted_results;
     if (!same || call == NULL) {
         return same;
     }
@@ -373,8 +372,7 @@ Status routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRou
         return ST_OK;
     }
     const uint64_t generation = s->own->routines.generation;
-    const Routine wanted = {
-        .oid = oid, .trigger_table = table, .collation = collation, .is_earlier = wants_earlier_results};
+    const Routine wanted = {.oid = oid, .trigger_table = table, .collation = collation, .results = wanted_results};
     TRY(routine_new(s, &wanted, call, &r));
     ASSERT(r != NULL);
     if (u64map_remove(cached, key, &found)) {

@@ -11,6 +11,7 @@
 #include "types/heap_text.h"
 #include "types/io.h"
 #include "types/kernels.h"
+#include "types/text/nested_collator.h"
 
 static void put_u32(uint32_t v, StrBuf *out)
 {
@@ -392,6 +393,16 @@ Status record_send(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
 
 /* ---- order, hash, key ---- */
 
+/* As record_next for field `i` of a record of type `t`. The field gets its collator. */
+static bool next_collated(const ValueType *t, RecordWalk *f, uint32_t i, RecordField *out)
+{
+    if (!record_next(f, out)) {
+        return false;
+    }
+    out->type.collator = collator_in_record(t->collator, i, &out->type);
+    return true;
+}
+
 static int compare_fields(const RecordField *a, const RecordField *b)
 {
     if (a->is_null || b->is_null) {
@@ -408,9 +419,8 @@ int record_compare(const ValueType *t, const void *x, const void *y)
 {
     RecordWalk a = record_walk(x), b = record_walk(y);
     RecordField fa, fb;
-    (void)t;
-    for (;;) {
-        bool more_a = record_next(&a, &fa), more_b = record_next(&b, &fb);
+    for (uint32_t i = 0;; i++) {
+        bool more_a = next_collated(t, &a, i, &fa), more_b = record_next(&b, &fb);
         if (!more_a || !more_b) {
             return more_a - more_b;
         }
@@ -421,12 +431,12 @@ int record_compare(const ValueType *t, const void *x, const void *y)
     }
 }
 
-uint64_t record_hash(const void *value)
+uint64_t record_hash(const ValueType *t, const void *value)
 {
     RecordWalk f = record_walk(value);
     RecordField field;
     uint64_t h = f.left;
-    while (record_next(&f, &field)) {
+    for (uint32_t i = 0; next_collated(t, &f, i, &field); i++) {
         Vector one = {.phys = field.type.phys, .kind = VEC_CONSTANT, .capacity = 1, .data = field.value};
         uint64_t own = 0;
         if (!field.is_null) {
@@ -437,11 +447,11 @@ uint64_t record_hash(const void *value)
     return h;
 }
 
-void record_key(const void *value, StrBuf *out)
+void record_key(const ValueType *t, const void *value, StrBuf *out)
 {
     RecordWalk f = record_walk(value);
     RecordField field;
-    while (record_next(&f, &field)) {
+    for (uint32_t i = 0; next_collated(t, &f, i, &field); i++) {
         strbuf_putc(out, field.is_null ? 2 : 1);
         if (!field.is_null) {
             type_key(&field.type, field.value, out);
@@ -473,7 +483,7 @@ static Status check_type(FnCtx *fx, const ValueType *t, bool equality)
 }
 
 /* As record_compare, but records that have no order among each other are errors: record_eq, record_cmp. */
-static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, bool equality, int *out)
+static Status compare_in_sql(FnCtx *fx, const ValueType *t, const void *x, const void *y, bool equality, int *out)
 {
     RecordWalk a = record_walk(x), b = record_walk(y);
     RecordField fa, fb;
@@ -482,7 +492,7 @@ static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, bool equal
     }
     *out = 0;
     for (uint32_t i = 1; *out == 0; i++) {
-        bool more_a = record_next(&a, &fa), more_b = record_next(&b, &fb);
+        bool more_a = next_collated(t, &a, i - 1, &fa), more_b = record_next(&b, &fb);
         if (more_a != more_b) {
             return err_set(fx->cx->err, ST_DATATYPE_MISMATCH,
                            "cannot compare record types with different numbers of columns");
@@ -506,13 +516,13 @@ static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, bool equal
 }
 
 /* Up to the elements that decide. Arrays of different sizes are unequal without a look at any. */
-static Status check_elements(FnCtx *fx, const void *x, const void *y, bool equality)
+static Status check_elements(FnCtx *fx, const ValueType *t, const void *x, const void *y, bool equality)
 {
     ArrayView a, b;
     int order = 0;
     array_view(x, &a);
     array_view(y, &b);
-    const ValueType element = value_type_of(a.elem);
+    const ValueType element = type_of_elements(t, a.elem);
     Status st = check_type(fx, &element, equality);
     if (a.elem != OID_RECORD || (equality && a.n != b.n)) {
         return st;
@@ -523,7 +533,7 @@ static Status check_elements(FnCtx *fx, const void *x, const void *y, bool equal
         if (order == 0 && !array_is_null(&a, i)) {
             array_element(&a, i, &left);
             array_element(&b, i, &right);
-            st = compare_in_sql(fx, &left, &right, equality, &order);
+            st = compare_in_sql(fx, &element, &left, &right, equality, &order);
         }
     }
     return st;
@@ -533,13 +543,13 @@ Status record_check_comparable(FnCtx *fx, const ValueType *t, const void *a, con
 {
     int unused;
     if (t->oid == OID_RECORD) {
-        return compare_in_sql(fx, a, b, equality, &unused);
+        return compare_in_sql(fx, t, a, b, equality, &unused);
     }
-    return type_compare(t) == array_compare ? check_elements(fx, a, b, equality) : ST_OK;
+    return type_compare(t) == array_compare ? check_elements(fx, t, a, b, equality) : ST_OK;
 }
 
 #define COMPARE(name, equality, op)                                                                                    \
-    KERNEL2(name, StrView, StrView, uint8_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, equality, &order));     \
+    KERNEL2(name, StrView, StrView, uint8_t, int order = 0; FAIL_IF(compare_in_sql(fx, &fx->call->args[0], &a, &b, equality, &order));     \
             r = order op 0;)
 COMPARE(k_eq, true, ==)
 COMPARE(k_ne, true, !=)
@@ -547,7 +557,7 @@ COMPARE(k_lt, false, <)
 COMPARE(k_le, false, <=)
 COMPARE(k_gt, false, >)
 COMPARE(k_ge, false, >=)
-KERNEL2(k_cmp, StrView, StrView, int32_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, false, &order)); r = order;)
+KERNEL2(k_cmp, StrView, StrView, int32_t, int order = 0; FAIL_IF(compare_in_sql(fx, &fx->call->args[0], &a, &b, false, &order)); r = order;)
 
 /* A value has several stored forms, so identity is decided by a text that no setting makes ambiguous. */
 static Status are_identical(const FnCtx *fx, const StrView *a, const StrView *b, uint8_t *out_are)

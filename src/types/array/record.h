@@ -45,14 +45,14 @@ STATUS record_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *
 /* As PostgreSQL's: (1,"a b",). */
 STATUS record_out(FnCtx *fx, const void *value, StrBuf *sb);
 STATUS record_send(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb); /* fields say their domains */
-/* Field by field, NULL is larger than all others. */
+/* Field by field, under the collations in t->collator (text/nested_collator.h). NULL is larger than all others. */
 int record_compare(const ValueType *t, const void *a, const void *b);
 /*
  * Two values of type `t` that SQL is about to compare, for equality or for order. What a record holds is known only now: 42883 or 42804 if
  * the comparison would come to parts that have no order among each other, however deep in records and arrays.
  */
 STATUS record_check_comparable(FnCtx *fx, const ValueType *t, const void *a, const void *b, bool equality);
-uint64_t record_hash(const void *value);
-void record_key(const void *value, StrBuf *out);
+uint64_t record_hash(const ValueType *t, const void *value);
+void record_key(const ValueType *t, const void *value, StrBuf *out);
 
 #endif

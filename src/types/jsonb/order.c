@@ -3,11 +3,12 @@
  *
  * PostgreSQL's order is that of a walk: at each step the type decides, then a container's number of members or a
  * scalar's value. Types rank null < string < number < boolean < array < object, but an empty array that stands alone
- * ranks lowest.
+ * ranks lowest. Keys and strings compare by the type's collator, which is the database's and so deterministic.
  */
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "types/jsonb/jsonb.h"
+#include "types/text/collator.h"
 
 enum { INTEGER_LIMBS = 3 };
 /* The form, the head of the numeric and 15 limbs. */
@@ -113,34 +114,46 @@ int jsonb_compare_scalars(Str a, Str b)
     return three_way(jsonb_is_number(a) ? compare_numbers(a, b) : str_cmp(jsonb_string(a), jsonb_string(b)), 0);
 }
 
+static int compare_texts(const Collator *order, Str a, Str b)
+{
+    return three_way(order == NULL || str_eq(a, b) ? str_cmp(a, b) : collator_compare(order, a, b), 0);
+}
+
 /* All before was equal, so both are at the same place of the same shape. */
-static int compare_step(const JsonbWalk *a, const JsonbWalk *b)
+static int compare_step(const Collator *order, const JsonbWalk *a, const JsonbWalk *b)
 {
     if (a->value.p == NULL) {
         return 0;
     }
-    const int by_key = a->key.p != NULL ? three_way(str_cmp(a->key, b->key), 0) : 0;
+    const int by_key = a->key.p != NULL ? compare_texts(order, a->key, b->key) : 0;
     if (by_key != 0 || rank_in(a) != rank_in(b)) {
         return by_key != 0 ? by_key : three_way(rank_in(a), rank_in(b));
+    }
+    if (jsonb_form(a->value) == JSONB_STRING) {
+        return compare_texts(order, jsonb_string(a->value), jsonb_string(b->value));
     }
     return jsonb_is_container(a->value) ? three_way(jsonb_list(a->value).n, jsonb_list(b->value).n)
                                         : jsonb_compare_scalars(a->value, b->value);
 }
 
-int jsonb_compare(const ValueType *t, const void *a, const void *b)
+static int compare_under(const Collator *collator, const StrView *a, const StrView *b)
 {
     JsonbWalk x, y;
     int order = 0;
-    (void)t;
     if (strview_eq(a, b)) {
         return 0;
     }
     jsonb_walk(&x, strview_str(a));
     jsonb_walk(&y, strview_str(b));
     while (order == 0 && jsonb_walk_next(&x) && jsonb_walk_next(&y)) {
-        order = compare_step(&x, &y);
+        order = compare_step(collator, &x, &y);
     }
     return order;
+}
+
+int jsonb_compare(const ValueType *t, const void *a, const void *b)
+{
+    return compare_under(collator_order(t->collator), a, b);
 }
 
 /* ---- hash and key ---- */
@@ -178,22 +191,26 @@ uint64_t jsonb_hash(const ValueType *t, const void *value)
 }
 
 /* No string has a zero byte, so one ends it. */
-static void key_text(Str text, StrBuf *out)
+static void key_text(const Collator *order, Str text, StrBuf *out)
 {
+    if (order != NULL) {
+        collator_key(order, text, out);
+        return;
+    }
     strbuf_append(out, text.p, text.len);
     strbuf_putc(out, '\0');
 }
 
 void jsonb_sort_key(const ValueType *t, const void *value, StrBuf *out)
 {
+    const Collator *order = collator_order(t->collator);
     JsonbWalk w;
-    (void)t;
     for (jsonb_walk(&w, strview_str(value)); jsonb_walk_next(&w);) {
         if (w.value.p == NULL) {
             continue;
         }
         if (w.key.p != NULL) {
-            key_text(w.key, out);
+            key_text(order, w.key, out);
         }
         strbuf_putc(out, (char)rank_in(&w));
         if (jsonb_is_container(w.value)) {
@@ -201,18 +218,18 @@ void jsonb_sort_key(const ValueType *t, const void *value, StrBuf *out)
         } else if (jsonb_is_number(w.value)) {
             key_number(w.value, out);
         } else if (jsonb_form(w.value) == JSONB_STRING) {
-            key_text(jsonb_string(w.value), out);
+            key_text(order, jsonb_string(w.value), out);
         }
     }
 }
 
-KERNEL2(k_eq, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) == 0;)
-KERNEL2(k_ne, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) != 0;)
-KERNEL2(k_lt, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) < 0;)
-KERNEL2(k_le, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) <= 0;)
-KERNEL2(k_gt, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) > 0;)
-KERNEL2(k_ge, StrView, StrView, uint8_t, r = jsonb_compare(NULL, &a, &b) >= 0;)
-KERNEL2(k_cmp, StrView, StrView, int32_t, r = jsonb_compare(NULL, &a, &b);)
+KERNEL2(k_eq, StrView, StrView, uint8_t, r = compare_under(NULL, &a, &b) == 0;)
+KERNEL2(k_ne, StrView, StrView, uint8_t, r = compare_under(NULL, &a, &b) != 0;)
+KERNEL2(k_lt, StrView, StrView, uint8_t, r = jsonb_compare(&fx->call->args[0], &a, &b) < 0;)
+KERNEL2(k_le, StrView, StrView, uint8_t, r = jsonb_compare(&fx->call->args[0], &a, &b) <= 0;)
+KERNEL2(k_gt, StrView, StrView, uint8_t, r = jsonb_compare(&fx->call->args[0], &a, &b) > 0;)
+KERNEL2(k_ge, StrView, StrView, uint8_t, r = jsonb_compare(&fx->call->args[0], &a, &b) >= 0;)
+KERNEL2(k_cmp, StrView, StrView, int32_t, r = jsonb_compare(&fx->call->args[0], &a, &b);)
 
 KERNEL_LIST(jsonb_order_kernel_list, K("jsonb_eq", k_eq), K("jsonb_ne", k_ne), K("jsonb_lt", k_lt), K("jsonb_le", k_le),
             K("jsonb_gt", k_gt), K("jsonb_ge", k_ge), K("jsonb_cmp", k_cmp))

@@ -14,6 +14,7 @@
 #include "os/thread.h"
 #include "types/text/glibc_order.h"
 #include "types/text/icu_rules.h"
+#include "types/text/nested_collator.h"
 
 enum { NAME_BYTES = 256 };   /* of a locale's name, with its zero byte */
 enum { RULES_BYTES = 4096 }; /* likewise */
@@ -36,6 +37,7 @@ typedef struct Entry {
 
 struct CollatorSet {
     Budget *budget;
+    RecordCollators *records;
     Mutex mutex;    /* RANK_LEAF: guards the rest */
     U64Map entries; /* by the hash of the definition */
     uint32_t count;
@@ -263,6 +265,11 @@ CollatorSet *collator_set_new(Budget *budget)
         set->budget = budget;
         mutex_init(&set->mutex, RANK_LEAF);
         u64map_init(&set->entries, budget);
+        set->records = record_collators_new(budget);
+    }
+    if (set != NULL && set->records == NULL) {
+        collator_set_free(set);
+        return NULL;
     }
     return set;
 }
@@ -281,6 +288,7 @@ void collator_set_free(CollatorSet *set)
             entry_free(set->budget, e);
         }
     }
+    record_collators_free(set->records);
     u64map_done(&set->entries);
     mutex_done(&set->mutex);
     mem_free(set->budget, set, sizeof *set);
@@ -329,6 +337,7 @@ Status collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const 
     Entry *e = find_or_add(set, &d, NULL, &full);
     if (e == NULL && !full) { /* ICU is not called under the mutex, so another thread may be faster. */
         TRY(entry_new(cx, set->budget, &d, &fresh));
+        fresh->collator.records = set->records;
         e = find_or_add(set, &d, fresh, &full);
         entry_free(set->budget, e == fresh ? NULL : fresh);
     }

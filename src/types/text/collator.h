@@ -35,18 +35,25 @@ struct Collator {
     bool sorts_by_encoding;
     const ByteEncoding *encoding; /* of the database; NULL = UTF8 */
     bool deterministic;
-    uint8_t casing;            /* CollatorCasing */
-    bool turkic;               /* I and i are not each other's case */
-    bool has_postgres_regex;   /* Regular expressions have PostgreSQL's classes and rules (regex.h). */
-    struct UCaseMap *case_map; /* of CASING_FULL */
-    const char *case_locale;   /* likewise */
+    uint8_t casing;                  /* CollatorCasing */
+    bool turkic;                     /* I and i are not each other's case */
+    bool has_postgres_regex;         /* Regular expressions have PostgreSQL's classes and rules (regex.h). */
+    struct UCaseMap *case_map;       /* of CASING_FULL */
+    const char *case_locale;         /* likewise */
+    struct RecordCollators *records; /* of its set */
+
+    /* Only the collator of a record has these (nested_collator.h). It compares no texts itself. */
+    const struct CollatorField *fields;
+    uint32_t n_fields;
+    bool has_icu_field;
+    const Collator *locale; /* for fields beyond those */
 };
 
 /* Returns `c` if it has a sort order of its own, and NULL if it sorts by bytes. Two collators with the same result sort
  * alike. */
 static inline const Collator *collator_order(const Collator *c)
 {
-    return c != NULL && (c->icu != NULL || c->glibc != NULL || c->sorts_by_encoding) ? c : NULL;
+    return c != NULL && (c->icu != NULL || c->glibc != NULL || c->sorts_by_encoding || c->n_fields > 0) ? c : NULL;
 }
 /* Returns the encoding of the database that `c` belongs to, or NULL for UTF8. `c` may be NULL. */
 static inline const ByteEncoding *collator_encoding(const Collator *c)
@@ -56,7 +63,7 @@ static inline const ByteEncoding *collator_encoding(const Collator *c)
 /* Returns whether ICU provides the sort order. `c` may be NULL. */
 static inline bool collator_sorts_by_icu(const Collator *c)
 {
-    return c != NULL && c->icu != NULL;
+    return c != NULL && (c->icu != NULL || c->has_icu_field);
 }
 /* Returns whether texts are equal under `c`, which may be NULL, only if their bytes are. */
 static inline bool collator_is_deterministic(const Collator *c)

@@ -55,7 +55,7 @@ static void begin_subject(Regex *re)
 static void take_locale(const FnCtx *fx, RegexFlags *io)
 {
     const Collator *c = fn_collator(fx);
-    io->is_earlier = wants_earlier_results;
+    io->is_earlier = wanted_results == RESULTS_BEFORE_6;
     if (c == NULL) {
         io->casing = CASING_ASCII;
         io->has_postgres_regex = fx->call != NULL && fx->call->has_postgres_regex;

@@ -257,7 +257,7 @@ static Status find_part(FnCtx *fx, const Vector *const *args, uint32_t row, Rege
     w->re = *re;
     st = st != ST_OK ? st : nth_match(fx, w, o, out);
     if (st == ST_OK && *out) {
-        const bool is_all = o->group == 1 && regex_groups(*re) == 0 && !wants_earlier_results; /* as in regexp_match */
+        const bool is_all = o->group == 1 && regex_groups(*re) == 0 && wanted_results != RESULTS_BEFORE_6; /* as in regexp_match */
         const uint32_t group = is_all ? 0 : (uint32_t)o->group;
         *out = group <= regex_groups(*re) && regex_group(*re, group, &w->from, &w->to);
     }

@@ -195,7 +195,7 @@ Status seed_create_storage(Ctx *cx, CatView *v, const HeapValue *home)
     TRY(storage_add(cx, v, v->database, relation, &storage, TS_NONE,
                     home[rdb_storage_layouts].state != HEAP_NULL ? &shape : NULL));
     TRY(storage_set_stamp(cx, v, v->database, relation, storage_stamp(home) != 0 ? libraries_stamp() : 0));
-    return storage_set_corrected(cx, v, v->database, relation, storage_is_corrected(home));
+    return storage_set_results(cx, v, v->database, relation, storage_results(home));
 }
 
 static Status create_storage(Ctx *cx, Taking *t, Str *io_rows)
