@@ -2,8 +2,8 @@
 import re
 from collections.abc import Callable, Iterator
 
-from hunt.grammar import (calls, changes, dependent, expressions, extremes, guards, idioms, lookups, matrix, pages,
-                          shapes, uneven)
+from hunt.grammar import (calls, changes, collated, dependent, expressions, extremes, guards, idioms, lookups, matrix,
+                          pages, shapes, uneven)
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -16,11 +16,11 @@ READS: dict[str, Callable[[Queries], str]] = {
     "surprises": shapes.surprises, "orders": shapes.orders, "nearest": shapes.nearest, "lookups": lookups.lookups,
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
     "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven, "calls": calls.calls,
-    "pages": pages.pages, "dependent": dependent.dependent,
+    "pages": pages.pages, "dependent": dependent.dependent, "collated": collated.collated,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10, "dependent": 12}
+            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10, "dependent": 12, "collated": 6}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -128,6 +128,7 @@ class Round:
         """A second session may hold a snapshot, so that the changed rows keep their old versions."""
         dice = self.dice
         yield from self.schema(sizes)
+        yield from (Step(Action.APPLY, text) for text in collated.definitions(dice, self.has_shards))
         for table in dice.sample(self.tables, 2):
             yield Step(Action.APPLY, changes.reaction(self.q, table), table=table.name)
         if dice.chance(.5):
