@@ -349,19 +349,24 @@ static bool is_note(const Lines *lines, uint32_t start, uint32_t i)
     return true;
 }
 
+static Status fail_start(const Lines *lines, uint32_t upper, uint32_t lower)
+{
+    const Record *first = &lines->v[upper].record, *second = &lines->v[lower].record;
+    Error *err = lines->im->cx->err;
+    (void)err_set(err, ST_BAD_COPY_FILE_FORMAT, "the table could begin at line %" PRIu64 " or at line %" PRIu64,
+                  first->line, second->line);
+    err_detail(err, "The lines are %s and %s.", import_show(first->raw).text, import_show(second->raw).text);
+    err_hint(err, "Use --skip %" PRIu64 " or --skip %" PRIu64 ".", first->line - 1, second->line - 1);
+    return ST_BAD_COPY_FILE_FORMAT;
+}
+
 /* Lines such as "Exported,2024-01-31" above a table of two columns look like a table themselves. */
 static Status check_second_header(const Lines *lines, uint32_t start)
 {
     for (uint32_t i = start + 2; i < lines->n && i < start + TITLE_LINES_MAX; i++) {
         if (lines->v[i - 1].filled == 0 && !is_note(lines, start, i) && has_table_width(lines, i) &&
             !str_eq(lines->v[i].record.raw, lines->v[start].record.raw) && judge(lines, i) == VERDICT_HEADER) {
-            const Record *first = &lines->v[start].record, *second = &lines->v[i].record;
-            Error *err = lines->im->cx->err;
-            (void)err_set(err, ST_BAD_COPY_FILE_FORMAT, "the table could begin at line %" PRIu64 " or at line %" PRIu64,
-                          first->line, second->line);
-            err_detail(err, "The lines are %s and %s.", import_show(first->raw).text, import_show(second->raw).text);
-            err_hint(err, "Use --skip %" PRIu64 " or --skip %" PRIu64 ".", first->line - 1, second->line - 1);
-            return ST_BAD_COPY_FILE_FORMAT;
+            return fail_start(lines, start, i);
         }
     }
     return ST_OK;
@@ -496,10 +501,16 @@ static Status decide_header(const Lines *lines, uint32_t start)
         (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",
                       record->line);
         err_detail(im->cx->err, "The line is %s.", import_show(record->raw).text);
-        err_hint(im->cx->err, "%s --header or --no-header.",
-                 im->shape.aligned_width > 0
-                     ? "If spaces align the columns, use --separator spaces. For one column, use"
-                     : "Use");
+        if (im->shape.aligned_width > 0) {
+            err_hint(
+                im->cx->err,
+                "If spaces align the columns, use --separator spaces. For one column, use --header or --no-header.");
+        } else if (start + 1 < lines->n && judge(lines, start + 1) == VERDICT_HEADER) {
+            err_hint(im->cx->err, "If it is a title, use --skip %" PRIu64 ". Otherwise use --header or --no-header.",
+                     lines->v[start + 1].record.line - 1);
+        } else {
+            err_hint(im->cx->err, "Use --header or --no-header.");
+        }
         return ST_BAD_COPY_FILE_FORMAT;
     }
     im->shape.has_header = verdict != VERDICT_DATA;
@@ -563,9 +574,9 @@ static Status fail_units(const Lines *lines, const Record *record, uint32_t coun
                   record->line);
     err_detail(err, "The line is %s.", import_show(record->raw).text);
     err_hint(err,
-             "--units %u leaves it out, and --units 0 loads it. --skip %" PRIu64
-             " --no-header leaves out the header too.",
-             count, record->line);
+             "If it is the header, use --skip %" PRIu64 ". Otherwise --units %u leaves it out, and --units 0 loads it."
+             " --skip %" PRIu64 " --no-header leaves out the header too.",
+             record->line - 1, count, record->line);
     return ST_BAD_COPY_FILE_FORMAT;
 }
 
@@ -615,6 +626,30 @@ static Status find_units(const Lines *lines, uint32_t head)
     return ST_OK;
 }
 
+/*
+ * A title of several cells, such as "Sales;Q1;", can fill most of the table's width, and then passes for the header. So
+ * the importer asks if lines with an empty cell stand above a full line that looks like a header and not like units.
+ */
+static Status check_wide_title(const Lines *lines, uint32_t start)
+{
+    const ImportOptions *options = lines->im->options;
+    if (options->has_skip || options->has_units || options->header == IMPORT_HEADER_NO ||
+        signs_of(lines, &lines->v[start]) > 0) {
+        return ST_OK;
+    }
+    uint32_t full = start;
+    while (full < lines->n && full < start + TITLE_LINES_MAX && cell(&lines->v[full], lines->width - 1).len == 0) {
+        full++;
+    }
+    if (full == start || full == lines->n) {
+        return ST_OK;
+    }
+    const Line *line = &lines->v[full];
+    const bool is_header = line->filled > lines->v[start].filled && judge(lines, full) == VERDICT_HEADER &&
+                           judge_units(lines, line, start, full) != VERDICT_HEADER;
+    return is_header ? fail_start(lines, start, full) : ST_OK;
+}
+
 static Status detect(Lines *lines, const Sample *sample)
 {
     Import *im = lines->im;
@@ -625,6 +660,7 @@ static Status detect(Lines *lines, const Sample *sample)
     }
     TRY(learn_names(lines));
     TRY(find_start(lines, &start));
+    TRY(check_wide_title(lines, start));
     const Line *first = &lines->v[start];
     im->shape.skip = first->record.line - 1;
     im->shape.header_line = first->record.line;

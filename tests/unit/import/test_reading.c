@@ -80,6 +80,13 @@ static void a_row_of_units_is_no_data(void **state)
     LOADS("a;b\r\n[kg];(W m-2)\r\n1;2\r\n\r\na;b\r\n[kg];(W m-2)\r\n3;4\r\n", "a bigint, b bigint: 1|2/3|4/",
           "2 rows of units", NO_OPTIONS);
     REFUSES("part,stock\nname,pcs\nbolt,4\n", "line 2 could be a row of units", "--units 1", NO_OPTIONS);
+    REFUSES("Sales report;Q1 2024\nProduct;Price\nbolt;4\n", "line 1", "title, use --skip 1.", NO_OPTIONS);
+    REFUSES("part,stock\nname,pcs\nbolt,4\n", "line 2", "header, use --skip 1.", NO_OPTIONS);
+    REFUSES("Sales report; Q1 2024;\nProduct;Price;Qty\nbolt;4;5\n", "line 1 or at line 2", "--skip 1", NO_OPTIONS);
+    REFUSES("Sales;Q1;\nProduct;Region;Qty\nbolt;north;5\n", "line 1 or at line 2", "--skip 1", NO_OPTIONS);
+    REFUSES("Sales;Q1;\nPrinted;2024-01-31;\nProduct;Price;Qty\nbolt;4;5\n", "or at line 3", "--skip 2", NO_OPTIONS);
+    LOADS("Sales report; Q1 2024;\nProduct;Price;Qty\nbolt;4;5\n", "product text, price bigint, qty bigint: bolt|4|5/",
+          "", .options = {.has_skip = true, .skip = 1});
     REFUSES("a,b\nm,s\n1,2\n", "line 2", "--skip 2 --no-header", .options.header = IMPORT_HEADER_YES);
     REFUSES("id,b\nkg,cm\nAvg,Max\n1,2\n", "line 3", "--units 2", NO_OPTIONS);
     LOADS("part,stock\nname,pcs\nbolt,4\n", PARTS "bolt|4/", "", .options = {.has_units = true, .units = 1});
