@@ -112,10 +112,12 @@ static Status audit_token(const SysRow *r, const CatObject *role, const uint8_t 
     return r->session->audit(r->session->arg, AUDIT_ROLE, str_from(object));
 }
 
-/* A month is 30 days, and a part of a second is a whole one. */
+/* As in extract(epoch), a year is 365.25 days and a month is 30. A part of a second is a whole one. */
 static Status read_lifetime(SysRow *r, const Interval *lifetime, int64_t *out_seconds)
 {
-    const int64_t seconds = ((int64_t)lifetime->months * 30 + lifetime->days) * 86400 + lifetime->time_us / SECOND_US +
+    const int64_t day_s = 86400, year_s = 365 * day_s + day_s / 4;
+    const int64_t days = (int64_t)(lifetime->months % 12) * 30 + lifetime->days;
+    const int64_t seconds = lifetime->months / 12 * year_s + days * day_s + lifetime->time_us / SECOND_US +
                             (lifetime->time_us % SECOND_US > 0);
     if (seconds <= 0 || seconds > INT32_MAX) {
         return sys_fail(r, ST_INVALID_PARAMETER_VALUE, "the lifetime of a token must be between 1 second and 68 years");
