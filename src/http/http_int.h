@@ -12,6 +12,7 @@
 
 #include <sys/queue.h>
 
+#include "auth/memo.h"
 #include "base/try.h"
 #include "http/exchange.h"
 #include "os/thread.h"
@@ -52,6 +53,7 @@ typedef struct HttpService {
     HttpOptions options;
     Pool pool;
     AnonymousWaiters anonymous;
+    Memo request_ids; /* request_ids.h */
     void *grpc_state;
     SubscriptionCounts subscriptions[2]; /* by SubscriptionKind */
 } HttpService;

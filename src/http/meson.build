@@ -18,6 +18,7 @@ http_sources = files(
   'pool.c',
   'problem.c',
   'request.c',
+  'request_ids.c',
   'route_console.c',
   'route_import.c',
   'route_monitor.c',

@@ -10,6 +10,7 @@
 #include "base/guard.h"
 #include "base/try.h"
 #include "http/http_int.h"
+#include "http/request_ids.h"
 #include "http/routes.h"
 #include "http/sql_run.h"
 #include "import/import.h"
@@ -337,7 +338,10 @@ static Status step(HttpExchange *x)
 {
     ImportState *s = http_state(x);
     TRY(http_login(x));
-    TRY(s->has_options ? ST_OK : read_parameters(x, s));
+    if (!s->has_options) {
+        TRY(read_parameters(x, s));
+        TRY(http_claim_request_id(x));
+    }
     TRY(http_session(x, &s->session));
     TRY(receive_file(x, s));
     strbuf_init(&s->sql, http_ctx(x)->budget);

@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "http/json_body.h"
+#include "http/request_ids.h"
 #include "http/routes.h"
 
 /* The first is the default. */
@@ -78,6 +79,7 @@ static Status step(HttpExchange *x)
         TRY(http_login(x));
         if (!q->has_query) {
             TRY(read_request(x, q));
+            TRY(http_claim_request_id(x));
         }
         TRY(http_session(x, &session));
         TRY(json_query_fit_arrays(x, session, &q->query));

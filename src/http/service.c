@@ -3,6 +3,8 @@
  */
 #include "http/http_int.h"
 
+enum { REQUEST_IDS_MAX = 16384 };
+
 static void close_service(void *state)
 {
     HttpService *h = state;
@@ -11,6 +13,7 @@ static void close_service(void *state)
     }
     pool_done(&h->pool);
     anonymous_done(&h->anonymous);
+    memo_done(&h->request_ids);
     mem_free(server_budget(h->server), h, sizeof *h);
 }
 
@@ -24,6 +27,7 @@ static Status open_service(Server *s, const void *options, Error *err, void **ou
     h->options = *(const HttpOptions *)options;
     pool_init(&h->pool, server_budget(s));
     anonymous_init(&h->anonymous);
+    memo_init(&h->request_ids, server_budget(s), REQUEST_IDS_MAX, 0);
     const ServerService *grpc = h->options.grpc_service;
     const Status st = grpc != NULL ? grpc->open(s, NULL, err, &h->grpc_state) : ST_OK;
     if (st != ST_OK) {

@@ -212,6 +212,14 @@ def a_client_that_leaves_cancels_its_request():
     assert value("select count(*) from held") == "0"
 
 
+def a_request_with_an_id_runs_once():
+    admin.query("create table once (a int)")
+    answers = [query("insert into once values (1)", headers={"Rustdb-Request-Id": id_}) for id_ in "aba"]
+    assert [answer.status for answer in answers] == [200, 200, 409]
+    assert b"08007" in answers[-1].body
+    assert value("select count(*) from once") == "2"
+
+
 def foreign_pages_and_proxies_are_not_trusted():
     own = f"http://{server.host}:{server.port}"
     assert query("select 1", headers={"Origin": own}).status == 200
@@ -281,6 +289,7 @@ with Server(sys.argv[1], *OPTIONS) as server:
         nothing_remains_in_a_pooled_session,
         a_pooled_session_follows_its_role_and_database,
         a_client_that_leaves_cancels_its_request,
+        a_request_with_an_id_runs_once,
         foreign_pages_and_proxies_are_not_trusted,
         neon_has_texts_batches_and_one_status,
         the_description_names_every_route,
