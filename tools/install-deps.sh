@@ -44,7 +44,7 @@ openssl postgresql-client python3-psycopg2
 git locales procps python3-pytest python3-venv valgrind
 curl iproute2 nginx-light|nginx python3-h2 python3-yaml
 python3-grpcio python3-numpy python3-protobuf python3-openpyxl python3-xlsxwriter
-chromium|chromium-browser nftables qemu-user shellcheck sqlsmith strace util-linux zstd
+chromium|chromium-browser firefox-esr|firefox nftables qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter
 '
 application_packages='
@@ -148,9 +148,9 @@ wanted_of_dnf() {
     console) command -v npm >/dev/null || echo /usr/bin/node /usr/bin/npm ;;
     plugin) echo golang /usr/bin/flock ;;
     test)
-        echo golang ccache clang clang-tools-extra compiler-rt libasan libubsan llvm mold chromium git iproute nftables \
-            nginx openssl patchelf procps-ng strace util-linux valgrind valgrind-devel zstd python3-devel 'pkgconfig(fuse3)' \
-            'pkgconfig(sqlite3)' /usr/bin/curl /usr/bin/psql /usr/bin/qemu-x86_64 /usr/bin/shellcheck
+        echo golang ccache clang clang-tools-extra compiler-rt libasan libubsan llvm mold chromium firefox git iproute \
+            nftables nginx openssl patchelf procps-ng strace util-linux valgrind valgrind-devel zstd python3-devel \
+            'pkgconfig(fuse3)' 'pkgconfig(sqlite3)' /usr/bin/curl /usr/bin/psql /usr/bin/qemu-x86_64 /usr/bin/shellcheck
         printf 'python3dist(%s)\n' flake8 grpcio h2 mypy numpy openpyxl protobuf psycopg2 pytest pyyaml xlsxwriter
         ;;
     esac

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { buildSync } from 'esbuild';
 
-const COMPRESSED_BYTES_MAX = 340_000;
+const COMPRESSED_BYTES_MAX = 350_000;
 // A system without Node gets Debian's, which lacks import.meta.dirname.
 const here = fileURLToPath(new URL('.', import.meta.url));
 

@@ -185,6 +185,8 @@ test('wire/test_console', python, args: [files('test_console.py'), rustdb_progra
 if has_console
   test('wire/test_console_browser', python, args: [files('test_console_browser.py'), rustdb_program],
     suite: 'wire', protocol: 'tap', timeout: 1800, priority: 1)
+  test('wire/test_console_firefox', python, args: [files('test_console_browser.py'), rustdb_program, '--firefox'],
+    suite: 'wire', protocol: 'tap', timeout: 900)
   test('wire/test_console_cluster', python, args: [files('test_console_browser.py'), rustdb_program, '--cluster'],
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif

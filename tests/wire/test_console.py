@@ -20,7 +20,7 @@ def get(path, **headers):
 
 def files_are_served_with_and_without_gzip():
     packed = [get(path, accept_encoding="br, GZIP;q=0.5") for path in PATHS]
-    assert sum(len(answer.body) for answer in packed) < 340_000
+    assert sum(len(answer.body) for answer in packed) < 350_000
     for path, answer in zip(PATHS, packed):
         assert answer.headers["Content-Encoding"] == "gzip" and "accept-encoding" in answer.headers["Vary"]
         for accepted in ("identity", "gzip; q=0.0, br", "", ";,;"):

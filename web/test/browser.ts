@@ -1,8 +1,8 @@
-// Chromium, and the server that the tests drive it against.
+// The browser, and the server that the tests drive it against.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import { type Browser, chromium, firefox, type Locator, type Page } from 'playwright-core';
 import { test } from './tap';
 
 export const PORT = process.env.RUSTDB_PORT ?? '';
@@ -14,17 +14,29 @@ export const OTHER_HOST = 'rebound.test';
 export const ODD = { text: `<img src=x onerror=alert(1)>"q'\\\n&lt;`, shown: `<img src=x onerror=alert(1)>"q'\\↵&lt;` };
 
 const PATIENCE_MS = Number(process.env.RUSTDB_PATIENCE_MS ?? 60_000);
+const IS_FIREFOX = process.env.RUSTDB_BROWSER === 'firefox';
+const DOWNLOADS = `${process.env.RUSTDB_FOLDER ?? ''}/downloads`;
 let browser: Browser | undefined;
 
-export async function newPage(): Promise<Page> {
-  browser ??= await chromium.launch({
-    executablePath: process.env.CHROMIUM,
+/** Neither browser can resolve a name of the Internet. Firefox is driven by WebDriver BiDi, which needs no patched build. */
+function launch(): Promise<Browser> {
+  const executablePath = process.env.RUSTDB_BROWSER_PROGRAM;
+  if (IS_FIREFOX) {
+    const firefoxUserPrefs = { 'network.dns.disabled': true, 'network.proxy.type': 0, 'network.trr.mode': 5 };
+    return firefox.launch({ executablePath, channel: 'moz-firefox', firefoxUserPrefs, downloadsPath: DOWNLOADS });
+  }
+  return chromium.launch({
+    executablePath,
     args: [
       ...['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update'],
       '--no-proxy-server',
       `--host-resolver-rules=MAP ${OTHER_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1`,
     ],
   });
+}
+
+export async function newPage(): Promise<Page> {
+  browser ??= await launch();
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce' });
   page.setDefaultTimeout(PATIENCE_MS);
   return page;
@@ -65,8 +77,23 @@ export const button = (within: Page | Locator, name: string): Locator =>
 export const gridRow = (page: Page, n: number): Promise<string[]> =>
   page.locator(`[aria-rowindex="${n + 1}"] [role=gridcell]`).allTextContents();
 
+/** Playwright reports no download of a blob in Firefox, so this waits for the file. */
+async function downloadedByFirefox(trigger: Locator): Promise<string> {
+  await rm(DOWNLOADS, { recursive: true, force: true });
+  await mkdir(DOWNLOADS);
+  await trigger.click();
+  let text = '';
+  await eventually(async () => {
+    const [name] = (await readdir(DOWNLOADS)).filter((file) => !file.endsWith('.part'));
+    text = name === undefined ? '' : await readFile(`${DOWNLOADS}/${name}`, 'utf8').catch(() => '');
+    return text !== '';
+  }, true);
+  return text;
+}
+
 /** The file that a click on `trigger` downloads. */
 export async function downloaded(page: Page, trigger: Locator): Promise<string> {
+  if (IS_FIREFOX) return downloadedByFirefox(trigger);
   const [download] = await Promise.all([page.waitForEvent('download'), trigger.click()]);
   return readFile(await download.path(), 'utf8');
 }
@@ -113,6 +140,14 @@ export async function signIn(page: Page, user: string, password = ''): Promise<v
   await typeInto(page.getByLabel('Role', { exact: true }), user);
   await typeInto(page.getByLabel('Password'), password);
   await page.keyboard.press('Enter');
+}
+
+/** Runs `body` in a window of its own, in which `user` has signed in at the page with this path. */
+export async function asUser(user: string, path: string, body: (page: Page) => Promise<void>, password = '') {
+  const page = await newPage();
+  await page.goto(`${ORIGIN}/#/${path}`);
+  await signIn(page, user, password);
+  await body(page).finally(() => page.close());
 }
 
 let shared: Page | undefined;

@@ -112,8 +112,9 @@ consoleTest('a write that a privilege or a policy prevents says so', 'Tables', W
   };
   await page.goto(`${ORIGIN}/#/schema/public/wage`);
   await signIn(page, 'payroll');
-  await edit('20');
-  await refused('Save', 'permission denied');
+  await cell(page, '20').dblclick();
+  await page.locator('dialog pre').waitFor();
+  await page.keyboard.press('Escape');
   await edit('fixed');
   await refused('Save', 'a policy or a trigger protects it');
   await button(page, 'Delete row').click();
@@ -147,7 +148,8 @@ consoleTest("a foreign key's row is searched and chosen", 'Tables', ROOMS, async
   await picker.getByRole('gridcell', { name: '7', exact: true }).dblclick();
   assert.equal(await input(page, 'n').inputValue(), '7');
   await screenshot(page, 'picked');
-  await submit(page);
+  await page.keyboard.press('Enter');
+  await page.getByText('Row saved').waitFor();
 
   await button(page, 'Add row').click();
   await button(field(page, 'n'), 'Choose a row of room').click();
@@ -186,7 +188,7 @@ consoleTest('what is copied or exported for a spreadsheet stays text', 'Tables',
   await page.getByLabel('Condition').fill('id < 3 -- two');
   await page.keyboard.press('Enter');
   await page.getByRole('columnheader', { name: 'ok' }).click();
-  await page.getByRole('columnheader', { name: 'ok' }).click();
+  await page.locator('[aria-sort=ascending]').click();
   await eventually(cells(page), ['2', '', 'NULL', 'NULL', '1', '=1+1', '-0.10', 'true']);
   await button(page, 'Export rows').click();
   await screenshot(page, 'export');

@@ -105,6 +105,14 @@ consoleTest('a file is imported into a partitioned table', 'Import', READINGS, a
   await sql('drop table readings');
 });
 
+consoleTest('the import asks about a title of two cells', 'Import', '', async (page) => {
+  await chooseFile(page, 'sales.csv', Buffer.from('Sales report; Q1 2024;\nProduct;Price;Qty\nbolt;4;5\n'));
+  await page.getByRole('alert').getByText('--skip 1').waitFor();
+  await page.getByLabel('Skip').fill('1');
+  await eventually(() => page.getByRole('cell').allTextContents(), ['bolt', '4', '5']);
+  await button(page, 'Choose another file').click();
+});
+
 consoleTest('the import asks where the command asks, and loads what the command loads', 'Import', '', async (page) => {
   const file = 'Shops\n\nshop;lat;price;n\n;deg;EUR;\nNorth;52.520;12,50;1\n<img src=x>;48.137;8,90;2\n';
   await chooseFile(page, 'shops.csv', Buffer.from(file));

@@ -6,7 +6,8 @@ import { delimited, inert } from '../src/grid/export';
 import { figuresOf } from '../src/grid/geometry';
 import { sortOrder } from '../src/grid/order';
 import { profileOf, sampleRows } from '../src/grid/profile';
-import { holdsPassword, spanOfPosition, statementAt, statements } from '../src/lib/sql';
+import { LEFT_OUT, withoutPasswords } from '../src/lib/passwords';
+import { spanOfPosition, statementAt, statements } from '../src/lib/sql';
 import { parseMetrics, quantile, rate } from '../src/monitor/prometheus';
 import { test } from './tap';
 
@@ -64,7 +65,31 @@ test('a semicolon ends a statement only outside strings, names, comments, rules 
     [0, 0, 5],
   );
   assert.deepEqual(spanOfPosition("'😀' nope", 5), { kind: 'word', from: 5, to: 9 });
-  assert.deepEqual(["alter role a PASSWORD\n'x'", 'select password from t'].map(holdsPassword), [true, false]);
+});
+
+test('only real passwords are left out of a text', () => {
+  const harmless = [
+    "select 1 where action = 'reset password' and b = 'x'",
+    "select id, password -- hashed\nfrom t where password = $1 or 'a password ' = 'b'",
+    "select password /* a */, 'update t set password = 1' -- where a = 'reset password' and b = 'x'",
+    "do $$ begin execute 'alter role a password ' || quote_literal(p) || ' login'; end $$; alter role a password null",
+  ];
+  assert.deepEqual(harmless.map(withoutPasswords), harmless);
+  const marked = [
+    "alter role a PASSWORD\n«'it''s'» login; select 1",
+    "create user a password /* b */ «E'x\\'y'», password «$p$x$p$», password U&«'x'»",
+    "do $$ begin create role a password «'x'»; execute 'alter role a password ''«x»'' login'; end $$",
+    "-- Ann's: alter role a password «'x'»\nselect 1",
+    "alter role a password «'typing»\nselect 1;\nalter role b password «'x'»",
+    "select 'open;\nalter role a password «'x'»;",
+    `create user mapping for a server s options (user 'a', "password" «'x'»)`,
+    "select dblink_connect('host=h password=«x» user=a'), dblink_connect('postgres://a:«x»@h/d')",
+  ];
+  for (const text of marked) {
+    const stored = text.replace(/«.*?»/g, LEFT_OUT);
+    assert.equal(withoutPasswords(text.replace(/[«»]/g, '')), stored);
+    assert.equal(withoutPasswords(stored), stored);
+  }
 });
 
 test('a sample has no row twice', () => {

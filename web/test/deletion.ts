@@ -52,6 +52,25 @@ consoleTest('checked rows are deleted after a warning of cascades', 'Tables', SH
   await sql(`drop table buyer, sale, visit, debt, ${odd}`);
 });
 
+const MAIL = `
+  create table person (id int primary key); insert into person values (1), (2), (3);
+  create table mail (sender int references person on delete cascade, receiver int references person on delete cascade,
+    copied int references person on delete set null);
+  insert into mail values (1, 2, 1), (1, 3, 3), (3, 2, 3), (3, 3, 2), (3, 3, 3)`;
+
+consoleTest('a row that several foreign keys lead from is counted once', 'Tables', MAIL, async (page) => {
+  await openTable(page, 'person');
+  await check(page, 1, 2);
+  await button(page, 'Delete 2 rows').click();
+  await eventually(effects(page), [
+    'sets NULL in 1 row of mail (copied)',
+    'also deletes 3 rows of mail (receiver or sender)',
+  ]);
+  await submit(page, 'Delete');
+  assert.deepEqual(await sql('select count(*), count(copied) from mail'), [[2, 1]]);
+  await sql('drop table mail, person');
+});
+
 const TREE = `
   create user gardener; create table twig (id int primary key, parent int references twig on delete cascade);
   create table bud (twig int references twig on delete cascade); create table leaf (twig int references twig on delete cascade);

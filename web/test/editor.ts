@@ -12,6 +12,17 @@ editorTest('the export for spreadsheets marks texts, and leaves numbers as they 
   assert.equal(await exported(page, 'Spreadsheet'), "\ufeff'@a,n,t,f\r\n'=1+1,-2.5,'-2.5,'-Infinity\r\n");
 });
 
+editorTest('an export keeps the digits of floats, and refuses an incomplete result', '', async (page) => {
+  await sql('alter role postgres set extra_float_digits = 0');
+  await run(page, 'select 0.1::float8 + 0.2 as f').finally(() => sql('alter role postgres reset extra_float_digits'));
+  assert.equal(await exported(page, 'CSV'), 'f\n0.30000000000000004\n');
+  await run(page, 'select n, pg_sleep(600 * (n / 100000)) from generate_series(1, 100000) n', 'running');
+  await page.getByRole('gridcell').first().waitFor();
+  await page.keyboard.press('Escape');
+  await button(page, 'CSV').click();
+  await page.getByText('the file would lack rows').waitFor();
+});
+
 editorTest('values stay exact and stay text, in the grid and in exports', '', async (page) => {
   await run(page, `select 1/0;\nselect 9007199254740993 as "<img>", 0.10 as n, ${literal(ODD.text)} as t, null as t`);
   await eventually(() => gridRow(page, 1), ['9007199254740993', '0.10', ODD.shown, 'NULL']);
@@ -151,6 +162,10 @@ editorTest(
     await button(page, 'Chart').click();
     await footer.getByText('6 rows drawn').waitFor();
     assert.deepEqual(await footer.locator('b').allTextContents(), [` ${ODD.shown}`, ' a']);
+    await run(page, "select date '2024-01-01' + n / 2 as day, n % 2 as shop, n as total from plotted");
+    await page.getByRole('columnheader', { name: 'shop' }).waitFor();
+    await button(page, 'Chart').click();
+    await eventually(() => footer.locator('b').allTextContents(), [' 1', ' 0']);
     await sql('drop view plotted');
   },
 );

@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { EventReader, LiveRows } from '../src/api/events';
 import { ident, literal } from '../src/lib/sql';
-import { button, consoleTest, eventually, gridRow, ODD, PORT, sql } from './browser';
+import { button, consoleTest, eventually, gridRow, ODD, PORT, screenshot, sql } from './browser';
+import { openTable } from './table_page';
 import { test } from './tap';
 
 const FOLDER = process.env.RUSTDB_FOLDER ?? '';
@@ -62,6 +63,36 @@ consoleTest(
     await eventually(() => card('update').locator('del').allTextContents(), ['0']);
   },
 );
+
+const IMPORTED = `create table imported as select repeat('x', 200) || 'old' as body, 1 as n`;
+
+consoleTest('a table without a key is offered one, so that an undo works', 'Tables', IMPORTED, async (page) => {
+  await openTable(page, 'imported');
+  await button(page.getByLabel('View', { exact: true }), 'History').click();
+  await button(page, 'Keep history').click();
+  await page.getByText('This table has no primary key.').waitFor();
+  await page.getByLabel('Primary key').selectOption({ index: 1 });
+  await screenshot(page, 'keep-history');
+  await confirm(page, 'Keep');
+  await sql(`update imported set body = repeat('x', 200) || 'new'`);
+  await button(page, 'Reload').click();
+  const context = 'x'.repeat(16);
+  await eventually(
+    () => page.locator('.card').first().locator('del, code').allTextContents(),
+    [`…${context}old"`, `…${context}new"`, '1'],
+  );
+  await button(page, 'Undo').first().click();
+  await confirm(page, 'Undo');
+  assert.deepEqual(await sql('select right(body, 3) from imported'), [['old']]);
+
+  await sql('create table remark (id bigint references imported on delete cascade); insert into remark values (1)');
+  await sql('delete from imported');
+  await button(page, 'Reload').click();
+  await button(page.locator('.card', { has: page.getByText('delete', { exact: true }) }), 'Undo').click();
+  await page.getByText(/write to (public\.)?remark, without a history/).waitFor();
+  await page.keyboard.press('Escape');
+  await sql('drop table remark, imported');
+});
 
 consoleTest(
   'a live result follows commits, and ends with its page',

@@ -47,7 +47,9 @@ for (const key of ['primary key', '']) {
     await submit(page);
     assert.deepEqual(await sql('select title, body, file from paper where id = 2'), [['short', `${BODY}2!`, FILE]]);
 
-    await page.reload();
+    await page.getByLabel('Condition').clear();
+    await page.keyboard.press('Enter');
+    await page.getByText('250 rows').waitFor();
     await cellAt(page, 1, 3).dblclick();
     await input(page, 'body').fill('mine');
     await sql(`update paper set body = body || ' theirs' where id = 1`);

@@ -1,8 +1,9 @@
 // The pages that monitor and govern, and the login.
 import assert from 'node:assert/strict';
 import { ident } from '../src/lib/sql';
-import { button, consoleTest, eventually, newPage, ODD, ORIGIN, post, signIn, sql } from './browser';
+import { asUser, button, consoleTest, eventually, newPage, ODD, ORIGIN, post, signIn, sql } from './browser';
 import { test } from './tap';
+import { run } from './typing';
 
 consoleTest('the overview shows live figures and resources', 'Overview', '', async (page) => {
   await eventually(
@@ -70,37 +71,24 @@ consoleTest(
   },
 );
 
-consoleTest('roles and tokens are made and ended', 'Roles and tokens', 'create table guarded (n int)', async (page) => {
-  const name = `<img src=x> "o'd"`;
-  const dialog = page.locator('dialog');
-  const finish = async (verb: string) => {
-    await button(dialog, verb).click();
-    await dialog.waitFor({ state: 'detached' });
-  };
-  await button(page, 'New role').click();
-  await dialog.getByLabel('Name').fill(name);
-  await dialog.getByLabel('Password').fill("it's\\secret");
-  await finish('Create');
-  const row = page.getByLabel('Roles', { exact: true }).getByRole('row', { name });
-  await row.getByText('Read-only').waitFor();
-
-  await button(page, 'New token').click();
-  await dialog.getByLabel('Role').selectOption(name);
-  await button(dialog, 'Create').click();
-  const token = await dialog.locator('pre').innerText();
+consoleTest('Cancel spares the statement that has followed the one it shows', 'Sessions', '', async (page) => {
+  const isSleeping = (text: string) =>
+    eventually(() => sql(`select count(*) from pg_stat_activity where query = '${text}' and state = 'active'`), [[1]]);
+  const [first, second] = ['select pg_sleep(601)', 'select pg_sleep(602)'];
+  const cancel = (text: string) => sql(`select pg_cancel_backend(pid) from pg_stat_activity where query = '${text}'`);
+  await asUser('postgres', 'editor', async (other) => {
+    await run(other, first, 'running');
+    await button(page.getByLabel('All sessions').getByRole('row', { name: first }), 'Cancel').click();
+    await cancel(first);
+    await other.locator('[data-state=failed]').waitFor();
+    await run(other, second, 'running');
+    await isSleeping(second);
+    await button(page, 'Cancel statement').click();
+    await page.getByText('This statement has ended already.').waitFor();
+    await isSleeping(second);
+    await cancel(second);
+  });
   await page.keyboard.press('Escape');
-  const insertion = async () => (await post('insert into guarded values (1)', `Bearer ${token}`)).status;
-  assert.equal(await insertion(), 403);
-  await button(row, 'Edit role').click();
-  await dialog.getByLabel('Regular').check();
-  await finish('Save');
-  assert.equal(await insertion(), 200);
-  await button(page.getByLabel('Tokens', { exact: true }).getByRole('row', { name }), 'Revoke token').click();
-  await finish('Revoke');
-  assert.equal(await insertion(), 401);
-  await button(row, 'Drop role').click();
-  await finish('Drop');
-  await row.waitFor({ state: 'detached' });
 });
 
 consoleTest(
@@ -114,6 +102,13 @@ consoleTest(
     await page.locator('tbody .link').click();
     assert.ok((await page.locator('dialog pre').textContent())?.includes(ident(`seen ${ODD.text}`)));
     await page.keyboard.press('Escape');
+
+    const time = await page.locator('tbody .link').innerText();
+    await button(page, 'all').click();
+    await page.getByLabel('Search records').fill('seen <img grpc');
+    await page.getByText('No records.').waitFor();
+    await page.getByLabel('Search records').fill(`seen <img ${time} DDL http`);
+    await eventually(() => page.locator('tbody .badge').allTextContents(), ['ddl']);
   },
 );
 

@@ -42,6 +42,51 @@ editorTest(
   },
 );
 
+editorTest(
+  'a failed script shows the failed statement, what ran and what remains',
+  'create table step (n int unique deferrable initially deferred)',
+  async (page) => {
+    const add = (n: number) => `insert into step values (${n})`;
+    const lines = () =>
+      steps(page).evaluateAll((all) =>
+        all.map((line) =>
+          Array.from(line.children, (part) => part.textContent)
+            .filter((text, i) => text && i !== 1)
+            .join(' '),
+        ),
+      );
+    const expectFailure = async (script: string[], expected: string[], note: string) => {
+      await runAll(page, script.join(';\n'), 'failed');
+      await eventually(lines, expected);
+      await page.locator('.script-note', { hasText: note }).waitFor();
+    };
+    await expectFailure([add(1), 'select 2', 'selec 3', 'select 4'], ['3 failed'], 'No statement has run');
+    await expectFailure(['select 1 / 0', add(1)], ['1 failed'], '1 later statement did not run');
+    await expectFailure(
+      [add(1), add(1), 'select 3'],
+      ['1 rolled back INSERT 0 1', '2 rolled back INSERT 0 1', '3 rolled back SELECT 1', '4 failed'],
+      'their commit has failed',
+    );
+    await expectFailure(
+      [add(1), 'commit', 'begin', add(2), 'savepoint s', add(3), 'select 1 / 0'],
+      [
+        '1 committed INSERT 0 1',
+        '2 COMMIT',
+        '3 BEGIN',
+        '4 recoverable INSERT 0 1',
+        '5 SAVEPOINT',
+        '6 rolled back INSERT 0 1',
+        '7 failed',
+      ],
+      'ROLLBACK TO "s" keeps',
+    );
+    await screenshot(page, 'script-savepoint');
+    await runAll(page, 'rollback to s; commit');
+    assert.deepEqual(await sql('select n from step order by n'), [[1], [2]]);
+    await sql('drop table step');
+  },
+);
+
 editorTest('a run that waits names the blocker', 'create table busy as select 1 n', async (page) => {
   await whileLocked('select from busy for update', async (pid) => {
     await runAll(page, 'select 1; delete from busy', 'running');

@@ -98,7 +98,7 @@ test('without a session, the editor runs over HTTP and stops where one is missed
     await runsInNewTab();
   });
 
-  // As host rules refuse. Giving the server an hba_file would need a restart.
+  // As host rules refuse.
   const refusal = Buffer.from(encode('E', 'SFATAL', 'C28000', 'Mno host rule', ''));
   await page.routeWebSocket(/v2/, (socket) => socket.onMessage(() => socket.send(refusal)));
   await page.reload();

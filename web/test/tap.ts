@@ -5,9 +5,9 @@ export function test(name: string, body: () => void | Promise<void>): void {
   cases.push({ name, body });
 }
 
-/** Runs the cases whose name contains `filter`. */
+/** Runs the cases whose name contains `filter`, or one of its parts between bars. */
 export async function runCases(filter: string): Promise<void> {
-  const chosen = cases.filter(({ name }) => name.includes(filter));
+  const chosen = cases.filter(({ name }) => filter.split('|').some((part) => name.includes(part)));
   console.log(`1..${chosen.length}`);
   for (const [i, { name, body }] of chosen.entries()) {
     try {

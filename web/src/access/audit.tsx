@@ -26,8 +26,20 @@ const records = (isFiltered: boolean) => `
   select seq, time, class, role, address, protocol, database, object, statement, sqlstate, xid::text, prev
   from ${isFiltered ? 'rustdb_audit' : `rustdb_audit_tail(${PAGE_RECORDS + 1}, $2::bigint)`}
   where ($1 = '' or class = $1) and ($2::bigint is null or seq < $2)
-    and strpos(lower(concat_ws(' ', role, address, database, object, statement, sqlstate)), lower($3)) > 0
+    and lower(concat_ws(' ', to_char(time at time zone 'UTC' + $4::int * interval '1 minute', 'YYYY-MM-DD HH24:MI:SS'),
+                        class, role, protocol, address, database, object, statement, sqlstate))
+        like all (array(select lower(json_array_elements_text($3::json))))
   order by seq desc limit ${PAGE_RECORDS + 1}`;
+
+/** A record must contain each word of the search. */
+const patternsOf = (filter: string) =>
+  (filter.match(/\S+/g) ?? []).map((word) => `%${word.replace(/[\\%_]/g, '\\$&')}%`);
+
+/** Times are searched as they are shown: in the browser's zone, with its offset on the day that the search names. */
+function offsetMinutes(filter: string): number {
+  const day = new Date(`${/\d{4}-\d\d-\d\d/.exec(filter)?.[0] ?? ''}T12:00`);
+  return -(Number.isNaN(day.getTime()) ? new Date() : day).getTimezoneOffset();
+}
 
 const TONES: Record<string, Tone> = {
   login: 'plain',
@@ -79,7 +91,8 @@ export function AuditPage() {
   const data = useRows<AuditRecord>(records(view.kind !== '' || filter !== ''), [
     view.kind,
     view.before.at(-1) ?? null,
-    filter,
+    JSON.stringify(patternsOf(filter)),
+    String(offsetMinutes(filter)),
   ]);
   const oldest = data.rows && data.rows.length > PAGE_RECORDS ? data.rows[PAGE_RECORDS - 1] : undefined;
   const columns: TableColumn<AuditRecord>[] = [

@@ -14,15 +14,34 @@ export interface Role {
   isSuperuser: boolean;
   canLogin: boolean;
   memberOf: string[];
+  /** The predefined roles that it can act as, directly or through other roles. */
+  actsAs: string[];
+  mayBecomeSuperuser: boolean;
+  /** Whether it may change the rows of some table of this database, by a grant or as an owner. */
+  writesByGrants: boolean;
   createdAt: string | null;
   lastLogin: string | null;
 }
 
+const actsAs = (role: string) => `(pg_has_role(r.oid, ${role}, 'usage') or pg_has_role(r.oid, ${role}, 'set'))`;
+
+const WRITERS = `
+  select distinct g.grantee from pg_class c left join pg_attribute a on a.attrelid = c.oid and a.attacl is not null,
+       aclexplode(coalesce(c.relacl, acldefault('r', c.relowner)) || a.attacl) g
+  where c.relkind in ('r', 'p', 'v', 'f') and g.privilege_type in ('INSERT', 'UPDATE', 'DELETE', 'TRUNCATE')
+    and c.relnamespace not in ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)
+  union select 'pg_write_all_data'::regrole::oid`;
+
 export const ROLES = `
   select r.rolname as name, r.rolsuper as "isSuperuser", r.rolcanlogin as "canLogin",
          array(select pg_get_userbyid(m.roleid) from pg_auth_members m where m.member = r.oid order by 1) as "memberOf",
+         array(select pg_get_userbyid(p) from unnest(predefined) p where ${actsAs('p')}) as "actsAs",
+         exists (select from unnest(superusers) s where pg_has_role(r.oid, s, 'set')) as "mayBecomeSuperuser",
+         exists (select from unnest(writers) w where case w when 0 then true else ${actsAs('w')} end) as "writesByGrants",
          u.created_at as "createdAt", u.last_login as "lastLogin"
-  from pg_roles r left join rustdb_users u on u.name = r.rolname
+  from pg_roles r left join rustdb_users u on u.name = r.rolname,
+       (select array(select oid from pg_roles where rolname ~ '^pg_') as predefined,
+               array(select oid from pg_roles where rolsuper) as superusers, array(${WRITERS}) as writers) known
   where r.rolname !~ '^pg_' order by 1`;
 
 /** Each includes the ones before it. */
@@ -36,13 +55,28 @@ const LEVELS: { role: string; title: string; note: string; tone: Tone }[] = [
 
 const levelsOf = (role: Role | undefined) => LEVELS.filter((level) => role?.memberOf.includes(level.role));
 
-/** Without `role` it creates one. */
-function RoleDialog({ role, onDone, onClose }: { role?: Role; onDone: () => void; onClose: () => void }) {
+/** The index of the highest level that a role has, in whatever way. */
+const highestLevel = (of: Role) => LEVELS.findLastIndex((level) => level.role === '' || of.actsAs.includes(level.role));
+const REGULAR = LEVELS.findIndex(({ role }) => role === 'pg_regular');
+
+interface DialogProps {
+  /** Without it, the dialog creates one. */
+  role?: Role;
+  all: Role[];
+  onDone: () => void;
+  onClose: () => void;
+}
+
+function RoleDialog({ role, all, onDone, onClose }: DialogProps) {
+  const groups = all.filter(({ name }) => role?.memberOf.includes(name));
   const held = levelsOf(role).map((level) => level.role);
   const [name, setName] = useState(role?.name ?? '');
   const [password, setPassword] = useState('');
   const [canLogin, setCanLogin] = useState(role?.canLogin ?? true);
   const [level, setLevel] = useState(role ? (held.at(-1) ?? '') : 'pg_readonly');
+
+  const chosen = LEVELS.findIndex((candidate) => candidate.role === level);
+  const stronger = groups.filter((group) => highestLevel(group) > chosen || (chosen < REGULAR && group.writesByGrants));
 
   const action = async (task: Task) => {
     const target = ident(name);
@@ -89,14 +123,29 @@ function RoleDialog({ role, onDone, onClose }: { role?: Role; onDone: () => void
           </label>
         ))}
       </div>
+      {stronger.length > 0 && (
+        <p role="note">
+          The role can do more than that, as a member of {oneLine(stronger.map((group) => group.name).join(', '))}.
+        </p>
+      )}
     </FormDialog>
   );
 }
 
+/** What the role can do in effect, with what its groups give it. */
 function Access({ role }: { role: Role }) {
-  const level = levelsOf(role).at(-1);
+  const index = highestLevel(role);
+  const level = LEVELS[index];
   if (role.isSuperuser) return <Badge tone="accent">Superuser</Badge>;
-  return level ? <Badge tone={level.tone}>{level.title}</Badge> : <span class="muted">By grants</span>;
+  if (role.mayBecomeSuperuser) return <Badge tone="accent">May become a superuser</Badge>;
+  if (!level || index === 0) return <span class="muted">By grants</span>;
+  if (index < REGULAR && role.writesByGrants) return <Badge tone="good">Reads all, writes by grants</Badge>;
+  return (
+    <>
+      <Badge tone={level.tone}>{level.title}</Badge>
+      {!role.memberOf.includes(level.role) && <span class="muted"> through a group</span>}
+    </>
+  );
 }
 
 export function Roles({ data }: { data: Loaded<Role> }) {
@@ -119,7 +168,7 @@ export function Roles({ data }: { data: Loaded<Role> }) {
             rowKey={({ name }) => name}
             empty="No roles."
             columns={[
-              { title: 'Name', value: (r) => r.name, show: (r) => <b>{oneLine(r.name)}</b> },
+              { title: 'Name', value: (r) => r.name, show: (r) => <b title={r.name}>{oneLine(r.name, 28)}</b> },
               { title: 'Access', show: (r) => <Access role={r} /> },
               { title: 'Signs in', value: (r) => (r.canLogin ? 'yes' : 'no') },
               {
@@ -153,7 +202,9 @@ export function Roles({ data }: { data: Loaded<Role> }) {
           />
         )}
       </Await>
-      {opened?.kind === 'edit' && <RoleDialog role={opened.role} onDone={data.reload} onClose={close} />}
+      {opened?.kind === 'edit' && (
+        <RoleDialog role={opened.role} all={data.rows ?? []} onDone={data.reload} onClose={close} />
+      )}
       {opened?.kind === 'drop' && (
         <FormDialog
           isDangerous

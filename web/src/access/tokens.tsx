@@ -38,9 +38,21 @@ function NewToken({
   const [role, setRole] = useState(login.value?.user ?? '');
   const [lifetime, setLifetime] = useState('1 day');
   const [password, setPassword] = useState('');
+  // The server accepts a token that was obtained without a password only for as long as it asks for none.
+  const isTrusted = useRows<{ isTrusted: boolean }>('select system_user is null as "isTrusted"').rows?.[0]?.isTrusted;
+  if (isTrusted) {
+    return (
+      <Dialog title="New token" onClose={onClose}>
+        <p class="dialog-body">
+          You are signed in without a password, so a token would stop working once the server asks for one. Give{' '}
+          {oneLine(login.value?.user ?? '')} a password under Roles, sign in with it, and create the token then.
+        </p>
+      </Dialog>
+    );
+  }
   const action = (task: Task) => createToken(role, lifetime, password, task.signal).then(onCreated);
   return (
-    <FormDialog title="New token" verb="Create" action={action} onClose={onClose}>
+    <FormDialog title="New token" verb="Create" disabled={isTrusted === undefined} action={action} onClose={onClose}>
       <Field label="Role">
         <Select options={roles.map((name) => [name, oneLine(name)] as const)} value={role} onChange={setRole} />
       </Field>

@@ -1,7 +1,9 @@
 // The relations of the current database, for completion, the schema browser and the import.
+import { useEffect } from 'preact/hooks';
 import { Store } from '../lib/store';
 import { login, problemOf, select } from './client';
-import type { Problem } from './result';
+import { type Loaded, RETRY_MS, useRows } from './hooks';
+import type { Cell, Problem } from './result';
 
 export interface Relation {
   oid: string;
@@ -39,13 +41,23 @@ export const catalog = new Store<{ relations?: Relation[]; problem?: Problem }>(
 
 let latestLoad = 0;
 
+/** After a failure the relations stay, or the page would go away with the user's drafts. */
 export async function reloadCatalog(): Promise<void> {
   const load = ++latestLoad;
-  const state = await select<Relation>(RELATIONS).then(
+  const state: typeof catalog.value = await select<Relation>(RELATIONS).then(
     (relations) => ({ relations }),
-    (error: unknown) => ({ problem: problemOf(error) }),
+    (error: unknown) => ({ ...catalog.value, problem: problemOf(error) }),
   );
-  if (load === latestLoad) catalog.set(state);
+  if (load !== latestLoad) return;
+  catalog.set(state);
+  if (state.problem?.isUnanswered) setTimeout(() => void (load === latestLoad && reloadCatalog()), RETRY_MS);
+}
+
+/** As `useRows`, for a query of definitions. It is read again whenever the relations are. */
+export function useDefinitions<Row>(query: string, params: Cell[] = []): Loaded<Row> {
+  const data = useRows<Row>(query, params);
+  useEffect(() => catalog.subscribe(() => catalog.value.relations && data.reload()), []);
+  return data;
 }
 
 login.subscribe(() => {

@@ -1,4 +1,5 @@
 // The HTTP requests of the console. They go to the server's public routes, with the user's token.
+import { literal } from '../lib/sql';
 import { persistent, Store } from '../lib/store';
 import { EventReader } from './events';
 import type { Cell, Column, Problem } from './result';
@@ -30,16 +31,23 @@ export function problemOf(error: unknown): Problem {
   return error instanceof ServerError ? error.problem : { message: error instanceof Error ? error.message : 'Failed.' };
 }
 
-const unreachable = () => new ServerError({ message: 'The server does not answer.' });
+const unreachable = () => new ServerError({ message: 'The server does not answer.', isUnanswered: true });
+
+/** With these the server says that it does not know what has become of a request or a commit. */
+const OUTCOME_UNKNOWN = new Set(['08006', '08007', '40003']);
 
 function refusal(status: number, body: string): ServerError {
   try {
     const problem = JSON.parse(body) as Partial<Problem>;
-    if (problem.message !== undefined) return new ServerError({ ...problem, message: problem.message });
+    const { message, code = '' } = problem;
+    if (message !== undefined) return new ServerError({ ...problem, message, isUnanswered: OUTCOME_UNKNOWN.has(code) });
   } catch {
     // A proxy has answered.
   }
-  return new ServerError({ message: `The request has failed with HTTP status ${status}.` });
+  return new ServerError({
+    message: `The request has failed with HTTP status ${status}.`,
+    isUnanswered: status >= 500,
+  });
 }
 
 async function send(path: string, authorization: string, init: RequestInit): Promise<Response> {
@@ -106,8 +114,13 @@ const statement = (query: string, params: Cell[], headers: Record<string, string
   headers: { 'Content-Type': 'application/json', ...headers },
 });
 
-export const post = (query: string, params: Cell[], signal?: AbortSignal) =>
-  request(route('query'), { ...statement(query, params), signal });
+export const randomId = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');
+
+const REQUEST_ID = 'Rustdb-Request-Id';
+
+/** For what may write. The browser repeats a request whose connection was cut, and the server then refuses this one. */
+export const postOnce = (query: string, params: Cell[], signal: AbortSignal) =>
+  request(route('query'), { ...statement(query, params, { [REQUEST_ID]: randomId() }), signal });
 
 /** By the user's password, because a token that the console's token has created would end with it. */
 export async function createToken(
@@ -122,17 +135,21 @@ export async function createToken(
 }
 
 async function answerOf(response: Response): Promise<Answer> {
-  const answer = (await (await accepted(response)).json()) as Answer;
+  const answer = (await (await accepted(response)).json().catch(() => Promise.reject(unreachable()))) as Answer;
   if (answer.error) throw new ServerError(answer.error);
   return answer;
 }
 
-const objectsOf = ({ columns, rows }: Answer): unknown[] =>
+export const objectsOf = ({ columns, rows }: Answer): unknown[] =>
   rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])));
+
+/** Does what SET LOCAL does. That could not bear the mark, and would be listed among the users' statements. */
+export const setLocal = (name: string, value: string): string =>
+  `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `;
 
 /** Runs a statement that contains the user's SQL, whose names mean what the user's search path says. */
 export async function executeForUser(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> {
-  return answerOf(await post(query, params, signal));
+  return answerOf(await request(route('query'), { ...statement(query, params), signal }));
 }
 
 /**
@@ -141,6 +158,10 @@ export async function executeForUser(query: string, params: Cell[] = [], signal?
  */
 export const execute = (query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Answer> =>
   executeForUser(CATALOG_PATH + query, params, signal);
+
+/** As `execute`, for a statement that may write. */
+export const executeOnce = async (query: string, params: Cell[], signal: AbortSignal): Promise<Answer> =>
+  answerOf(await postOnce(CATALOG_PATH + query, params, signal));
 
 export interface Place {
   database?: string;
@@ -187,6 +208,7 @@ export function importFile<Report>(
     const upload = new XMLHttpRequest();
     upload.open('POST', `${route('import')}&${query}`);
     upload.setRequestHeader('Authorization', bearer());
+    upload.setRequestHeader(REQUEST_ID, randomId());
     upload.upload.onprogress = (event) => onProgress(event.loaded / event.total);
     upload.onload = () => {
       if (upload.status === 200) resolve(JSON.parse(upload.responseText) as Report);

@@ -1,14 +1,17 @@
 // Requests within the life of a component.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { problemOf, select } from './client';
 import type { Cell, Problem } from './result';
 
 export interface Loaded<Row> {
-  /** Undefined until the first answer. They stay while newer ones load. */
+  /** Undefined until the first answer for the present inputs. They stay during a reload. */
   rows?: Row[];
   problem?: Problem;
   reload: () => void;
 }
+
+/** How long the console waits before it asks a server again that has not answered. */
+export const RETRY_MS = 2000;
 
 /** Calls `step` now, and `everyMs` after each call has ended, while the page is visible. Returns what stops it. */
 export function poll(step: (signal: AbortSignal) => Promise<void>, everyMs?: number): () => void {
@@ -25,24 +28,37 @@ export function poll(step: (signal: AbortSignal) => Promise<void>, everyMs?: num
   };
 }
 
-/** Loads again when one of `inputs` changes. It stops polling when it is denied: each refusal is in the audit log. */
+/**
+ * Loads again when one of `inputs` changes, and from then on gives nothing that was loaded for the old ones. `isBusy`
+ * holds until the answer to the last change or reload has come. It tries again while the server does not answer. It
+ * stops polling when it is denied: each refusal is in the audit log.
+ */
 export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: unknown[], everyMs?: number) {
-  const [state, setState] = useState<{ value?: T; problem?: Problem }>({});
+  const subject = useMemo(() => ({}), inputs);
   const [round, setRound] = useState(0);
+  const [state, setState] = useState<{ subject?: object; round?: number; value?: T; problem?: Problem }>({});
+  const reload = () => setRound((n) => n + 1);
   useEffect(() => {
+    let retry: number | undefined;
     const stop = poll(async (signal) => {
       try {
         const value = await load(signal);
-        if (!signal.aborted) setState({ value });
+        if (!signal.aborted) setState({ subject, round, value });
       } catch (error) {
+        if (signal.aborted) return;
         const problem = problemOf(error);
-        if (!signal.aborted) setState({ problem });
+        setState({ subject, round, problem });
         if (problem.code === '42501') stop();
+        if (problem.isUnanswered) retry ??= window.setTimeout(reload, RETRY_MS);
       }
     }, everyMs);
-    return stop;
-  }, [...inputs, everyMs, round]);
-  return { ...state, reload: () => setRound((n) => n + 1) };
+    return () => {
+      stop();
+      clearTimeout(retry);
+    };
+  }, [subject, everyMs, round]);
+  const { value, problem }: typeof state = state.subject === subject ? state : {};
+  return { value, problem, isBusy: state.subject !== subject || state.round !== round, reload };
 }
 
 export function useLoaded<Row>(...args: Parameters<typeof useLoad<Row[]>>): Loaded<Row> {

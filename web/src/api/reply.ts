@@ -11,6 +11,14 @@ const NOTICES_MAX = 1000;
 /** Of the rows that all results before the last one keep together. */
 const EARLIER_BYTES_MAX = 100_000_000;
 
+const END_COLUMN = 'console_end_of_run';
+
+/**
+ * The server commits an implicit transaction before it reports the last statement as complete, so it reports a failed
+ * commit as that statement's error. With this after a text, the two can be told apart. A reply leaves its result out.
+ */
+export const END_MARK = `\n;select null as ${END_COLUMN}`;
+
 /** The types whose names need no request. */
 export const COMMON_TYPES: Record<number, string | undefined> = {
   [BOOLEAN]: 'boolean',
@@ -106,15 +114,17 @@ export class Reply {
   private earlierBytes = 0;
   private readonly kept: string[] = [];
   private dropped = 0;
+  private isAtEndMark = false;
 
   get notices(): string[] {
     return this.dropped > 0 ? [...this.kept, `… and ${this.dropped} more`] : this.kept;
   }
 
   take(message: Message): void {
+    if (this.isAtEndMark && 'DC'.includes(message.type)) return;
     switch (message.type) {
       case 'T': // RowDescription
-        this.begin(message.fields());
+        this.describe(message.fields());
         break;
       case 'H': // CopyOutResponse
         this.begin([{ name: 'line', oid: TEXT, modifier: -1, isBinary: message.integer(1) === 1 }]);
@@ -144,6 +154,11 @@ export class Reply {
   note(text: string): void {
     if (this.kept.length < NOTICES_MAX) this.kept.push(text);
     else this.dropped++;
+  }
+
+  private describe(fields: Field[]): void {
+    this.isAtEndMark = fields[0]?.name === END_COLUMN;
+    if (!this.isAtEndMark) this.begin(fields);
   }
 
   /** Begins the result of the next statement. */

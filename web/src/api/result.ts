@@ -19,6 +19,8 @@ export interface Problem {
   hint?: string;
   where?: string;
   position?: number;
+  /** No answer has come, so the server may or may not have done what was asked. */
+  isUnanswered?: boolean;
 }
 
 export const QUOTE = 0x22;

@@ -1,5 +1,5 @@
 // A run of the editor over /query, where no WebSocket can be opened. Its JSON is read while it arrives.
-import { accepted, post, ServerError } from './client';
+import { accepted, postOnce, ServerError } from './client';
 import { type Reply, Result } from './reply';
 import { BACKSLASH, type Cell, cellOf, closes, type Column, opens, type Problem, QUOTE, splitRow } from './result';
 
@@ -109,7 +109,7 @@ function noticesOf(response: Response): string[] {
 /** Fills `reply`, and throws the statement's error. Aborting the signal cancels the statement. */
 export async function queryWithoutSession(text: string, reply: Reply, signal: AbortSignal): Promise<void> {
   const result = (reply.result = new JsonResult());
-  const response = await post(text, [], signal);
+  const response = await postOnce(text, [], signal);
   for (const notice of noticesOf(response)) reply.note(notice);
   const reader = (await accepted(response)).body?.pipeThrough(new TextDecoderStream()).getReader();
   const isCopy = !response.headers.get('Content-Type')?.startsWith('application/json');

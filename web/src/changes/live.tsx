@@ -11,6 +11,7 @@ import type { Place } from '../grid/selection';
 import { sortOrder } from '../grid/order';
 import { ValueDialog } from '../grid/value_dialog';
 import { clock, MODIFIER, plural } from '../lib/format';
+import { type Kept, KeptIn } from '../lib/kept';
 import { statementAt } from '../lib/sql';
 import { Store, useStore } from '../lib/store';
 import { navigate } from '../shell/router';
@@ -21,7 +22,12 @@ const REDRAW_MS = 100;
 
 /** The text outlives the page, and the subscription does not. */
 const draft = new Store('');
-login.subscribe(() => login.value ?? draft.set(''));
+const kept: Kept = new Map();
+login.subscribe(() => {
+  if (login.value) return;
+  draft.set('');
+  kept.clear();
+});
 
 export function openLive(text: string): void {
   draft.set(text);
@@ -128,7 +134,9 @@ export function LivePage() {
           {followed ? 'Stop' : 'Follow'}
         </Button>
       </div>
-      <CodeEditor text={text} view={view} onChange={(changed) => draft.set(changed)} />
+      <KeptIn.Provider value={kept}>
+        <CodeEditor text={text} view={view} onChange={(changed) => draft.set(changed)} />
+      </KeptIn.Provider>
       <Failure problem={problem} />
       {followed && !shown && <Spinner />}
       {!followed && !shown && !problem && (

@@ -5,7 +5,7 @@
 import { acceptCompletion, autocompletion, completionKeymap } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, insertNewline } from '@codemirror/commands';
 import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
-import { EditorState, StateEffect, StateField } from '@codemirror/state';
+import { EditorSelection, EditorState, StateEffect, StateField } from '@codemirror/state';
 import {
   Decoration,
   type DecorationSet,
@@ -18,6 +18,7 @@ import {
 import { tags } from '@lezer/highlight';
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useKept } from '../lib/kept';
 import { type Span, statementAt } from '../lib/sql';
 import { sqlLanguage } from './completion';
 import type { Session } from './session';
@@ -115,6 +116,21 @@ const KEYS = keymap.of([
   ...historyKeymap,
 ]);
 
+/**
+ * Replaces a selection without the browser's own editing. When Chromium replaces a line with thousands of highlighted
+ * tokens, it takes minutes and gigabytes.
+ */
+const TYPING_OVER = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+  compositionstart(_, view) {
+    if (!view.state.selection.main.empty) view.dispatch(view.state.replaceSelection(''), { userEvent: 'input.type' });
+  },
+});
+
 /** Puts a name at the cursor, apart from a word before it. */
 export function insertName(view: EditorView, sql: string): void {
   const { from } = view.state.selection.main;
@@ -123,16 +139,26 @@ export function insertName(view: EditorView, sql: string): void {
   view.focus();
 }
 
+/** The ends of a selection, as offsets in the text. `head` is the cursor. */
+export interface Cursor {
+  anchor: number;
+  head: number;
+}
+
 interface Props {
-  /** The text at first. */
+  /** The text and the cursor at first. */
   text: string;
+  cursor?: Cursor;
   view: RefObject<EditorView | undefined>;
   /** Completion follows its search path. */
   session?: Session;
-  onChange: (text: string) => void;
+  /** Tells of a change of the text or the cursor. Later editors that go on with the kept state call the first one's. */
+  onChange: (text: string, cursor: Cursor) => void;
 }
 
-export function CodeEditor({ text, view, session, onChange }: Props) {
+/** Its cursor, undo history and scroll position are kept, since the cursor decides which statement runs. */
+export function CodeEditor({ text, cursor, view, session, onChange }: Props) {
+  const [last] = useKept<{ state?: EditorState; scroll?: StateEffect<unknown> }>('editor', () => ({}));
   const host = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const root = host.current?.attachShadow({ mode: 'open' });
@@ -150,15 +176,28 @@ export function CodeEditor({ text, view, session, onChange }: Props) {
       statementBar,
       placeholder('select …'),
       KEYS,
+      TYPING_OVER,
       EditorView.contentAttributes.of({ 'aria-label': 'SQL' }),
-      EditorView.updateListener.of((update) => {
-        if (update.docChanged) onChange(update.state.doc.toString());
+      EditorView.updateListener.of(({ docChanged, selectionSet, state }) => {
+        const { anchor, head } = state.selection.main;
+        if (docChanged || selectionSet) onChange(state.doc.toString(), { anchor, head });
       }),
+      EditorView.domEventObservers({ scroll: (_, scrolled) => void (last.scroll = scrolled.scrollSnapshot()) }),
     ];
-    const editor = new EditorView({ state: EditorState.create({ doc: text, extensions }), parent: root, root });
+    if (last.state?.doc.toString() !== text) {
+      const fresh = EditorState.create({ doc: text, extensions });
+      const within = (offset = 0) => Math.min(offset, fresh.doc.length);
+      const selection = EditorSelection.single(within(cursor?.anchor), within(cursor?.head));
+      last.state = fresh.update({ selection }).state;
+      last.scroll = EditorView.scrollIntoView(selection.main.head, { y: 'center' });
+    }
+    const editor = new EditorView({ state: last.state, scrollTo: last.scroll, parent: root, root });
     view.current = editor;
     editor.focus();
-    return () => editor.destroy();
+    return () => {
+      last.state = editor.state;
+      editor.destroy();
+    };
   }, []);
   return <div ref={host} class="code" />;
 }

@@ -4,7 +4,7 @@ import { dateTime, duration } from '../lib/format';
 import { useStore } from '../lib/store';
 import { Button, matches, Search } from '../ui/controls';
 import { SqlText } from '../ui/sql_text';
-import { history, openTab, setHistory } from './workspace';
+import { clearHistory, history, openTab } from './workspace';
 
 export function History() {
   const [filter, setFilter] = useState('');
@@ -13,7 +13,7 @@ export function History() {
     <aside class="side history" aria-label="History">
       <header>
         <Search label="Search history" value={filter} onChange={setFilter} />
-        <Button icon="trash" kind="quiet" title="Clear history" onClick={() => setHistory([])} />
+        <Button icon="trash" kind="quiet" title="Clear history" onClick={clearHistory} />
       </header>
       {entries.length === 0 && <p class="table-note">No statements.</p>}
       {entries.map(({ text, database, time, elapsedMs, outcome, failed }) => (

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Result } from '../api/reply';
 import { hasNumbers, ResultChart } from '../grid/chart';
-import { csvParts, download, jsonParts, spreadsheetParts } from '../grid/export';
+import { csvParts, download, jsonParts, spreadsheetParts, tooManyRows } from '../grid/export';
 import { isSpatial } from '../grid/geometry';
 import { Grid, type Sort } from '../grid/grid';
 import { ResultMap } from '../grid/map';
@@ -12,12 +12,14 @@ import { Profiles } from '../grid/profiles';
 import type { Place } from '../grid/selection';
 import { ValueDialog } from '../grid/value_dialog';
 import { count, duration, plural } from '../lib/format';
+import { type Kept, KeptIn, useKept } from '../lib/kept';
 import type { Span } from '../lib/sql';
 import { persistent, useStore } from '../lib/store';
 import { PlanGraph } from '../plan/graph';
 import { type Plan, planOf } from '../plan/tree';
 import { Button, Segments } from '../ui/controls';
 import { Badge, Empty, Failure, Spinner } from '../ui/layout';
+import { toast } from '../ui/toast';
 import { Waiting } from '../ui/waiting';
 import type { Run } from './run';
 import { Script, ScriptWithoutSession } from './script';
@@ -85,7 +87,7 @@ function Head({ run, plan, children }: { run: Run; plan?: Plan; children?: Compo
 }
 
 function PlanOutput({ run, plan }: { run: Run; plan: Plan }) {
-  const [asGraph, setAsGraph] = useState(true);
+  const [asGraph, setAsGraph] = useKept('asGraph', () => true);
   return (
     <>
       <Head run={run} plan={plan}>
@@ -107,16 +109,20 @@ function PlanOutput({ run, plan }: { run: Run; plan: Plan }) {
 function RowOutput({ run }: { run: Run }) {
   const { result } = run;
   const { columns } = result;
-  const [sort, setSort] = useState<Sort>();
+  const [sort, setSort] = useKept<Sort | undefined>('sort', () => undefined);
   const [opened, setOpened] = useState<Place>();
-  const [view, setView] = useState('Rows');
+  const [view, setView] = useKept('view', () => 'Rows');
   const withProfiles = useStore(showsProfiles);
   const order = useMemo(() => sort && orderOf(result, sort), [sort]);
 
   const source = { columns, rowCount: result.keptCount, cells: (row: number) => result.cells(order?.[row] ?? row) };
   const hasEnded = run.state !== 'running';
   const openedColumn = opened && columns[opened.column];
-  const save = (name: string, parts: typeof csvParts) => download(name, parts(result, order ?? keptRows(result)));
+  const save = (name: string, parts: typeof csvParts) => {
+    if (run.state === 'canceled') toast('The statement was canceled, so the file would lack rows.', true);
+    else if (result.keptCount < result.rowCount) toast(tooManyRows(result.keptCount), true);
+    else download(name, parts(result, order ?? keptRows(result)));
+  };
   const views = ['Rows', ...(hasNumbers(source) ? ['Chart'] : []), ...(columns.some(isSpatial) ? ['Map'] : [])];
   const actions = (
     <>
@@ -192,18 +198,30 @@ function StatementOutput({ run }: { run: Run }) {
   return plan ? <PlanOutput run={run} plan={plan} /> : hasRows ? <RowOutput run={run} /> : <Outcome run={run} />;
 }
 
-export function Output({ run, session }: { run: Run; session: SessionState }) {
-  const [chosen, setChosen] = useState<number>();
+function Statements({ run, session }: { run: Run; session: SessionState }) {
+  const [chosen, setChosen] = useKept<number | undefined>('chosen', () => undefined);
   const index = chosen ?? run.earlier.length;
+  const [kept] = useKept<Kept>(`statement ${index}`, () => new Map());
   const result = run.earlier[index];
   const shown: Run = result ? { ...run, result, state: 'done', problem: undefined } : run;
   const waiter = session.pid ? { pid: session.pid } : { text: run.document.slice(run.span.from, run.span.to) };
   return (
-    <section class="output" aria-label="Result" data-state={run.state}>
-      {run.earlier.length > 0 && <Script run={run} chosen={index} onChoose={setChosen} />}
-      {session.refusal && <ScriptWithoutSession run={run} />}
+    <>
+      {session.refusal ? <ScriptWithoutSession run={run} /> : <Script run={run} chosen={index} onChoose={setChosen} />}
       {run.state === 'running' && <Waiting waiter={waiter} advice="Escape cancels the statement." />}
-      <StatementOutput key={index} run={shown} />
+      <KeptIn.Provider key={index} value={kept}>
+        <StatementOutput run={shown} />
+      </KeptIn.Provider>
+    </>
+  );
+}
+
+export function Output({ run, session }: { run: Run; session: SessionState }) {
+  return (
+    <section class="output" aria-label="Result" data-state={run.state}>
+      <KeptIn.Provider value={run.kept}>
+        <Statements run={run} session={session} />
+      </KeptIn.Provider>
     </section>
   );
 }

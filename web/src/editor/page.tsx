@@ -4,6 +4,7 @@ import type { EditorView } from '@codemirror/view';
 import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { MODIFIER } from '../lib/format';
+import { KeptIn } from '../lib/kept';
 import { type Span, statementAt, statements } from '../lib/sql';
 import { persistent, useStore } from '../lib/store';
 import { Button } from '../ui/controls';
@@ -75,7 +76,13 @@ function Workbench({ tab, view }: { tab: Tab; view: RefObject<EditorView | undef
     if (!view.current || !current) return;
     const span = spanFor(command, view.current);
     closeCompletion(view.current);
-    if (span) void runSpan(current, span, command === 'runAll' ? 'run' : command);
+    view.current.focus(); // the button that was clicked becomes disabled, and would not hear Escape
+    if (span)
+      void runSpan(
+        { ...current, text: view.current.state.doc.toString() },
+        span,
+        command === 'runAll' ? 'run' : command,
+      );
   };
   const finish = (command: string) => {
     if (readyTab()) void runText(tab, command);
@@ -162,7 +169,9 @@ function Workbench({ tab, view }: { tab: Tab; view: RefObject<EditorView | undef
       )}
       <div class="beside">
         <div class="stack" style={{ gridTemplateRows: `minmax(0, ${share}fr) auto minmax(0, ${1 - share}fr)` }}>
-          <CodeEditor text={tab.text} view={view} session={session} onChange={(text) => changeTab(tab.id, { text })} />
+          <KeptIn.Provider value={tab.kept}>
+            <CodeEditor {...tab} view={view} onChange={(text, cursor) => changeTab(tab.id, { text, cursor })} />
+          </KeptIn.Provider>
           <Splitter share={share} />
           {run ? <Output key={run.startedAt} run={run} session={state} /> : <Welcome />}
         </div>

@@ -1,10 +1,13 @@
 // A run of a tab's text in the tab's session.
 import { reloadCatalog } from '../api/catalog';
 import { login, problemOf } from '../api/client';
+import type { Transaction } from '../api/connection';
 import { Reply, type Result } from '../api/reply';
 import type { Column, Problem } from '../api/result';
 import { describedColumns } from '../api/types';
+import type { Kept } from '../lib/kept';
 import { type Span, spanOfPosition } from '../lib/sql';
+import { commitsSeveralAtEnd } from './transactions';
 import { remember, setRun, type Tab } from './workspace';
 
 export interface Run {
@@ -22,6 +25,10 @@ export interface Run {
   problem?: Problem;
   /** Where in `document` the error is. */
   failedAt?: Span;
+  /** The state of the session's transaction after the run. */
+  transactionAfter: Transaction | 'lost';
+  /** How the user looks at the results. */
+  kept: Kept;
   cancel: () => void;
 }
 
@@ -34,7 +41,7 @@ const PREFIXES = {
 
 const REDRAW_MS = 100;
 const QUERY_CANCELED = '57014';
-const MAY_CHANGE_CATALOG = /\b(create|alter|drop|grant|revoke|commit|call)\b/i;
+const MAY_CHANGE_CATALOG = /\b(create|alter|drop|grant|revoke|commit|end|call|do|into|import)\b/i;
 
 /** Completes the columns of results. Results with the same columns share the requests for that. */
 async function describe(results: Result[], isDayFirst: boolean | undefined): Promise<void> {
@@ -58,12 +65,16 @@ export async function runSpan(tab: Tab, span: Span, mode: keyof typeof PREFIXES 
   const { signal } = controller;
   const startedAt = performance.now();
   const cancel = () => controller.abort();
+  const kept: Kept = new Map();
+  const marksEnd = mode === 'run' && commitsSeveralAtEnd(text, session.state.value.transaction);
   let reply = new Reply();
   const now = (state: Run['state']): Run => {
     const { result, notices } = reply;
     const earlier = mode === 'run' ? reply.earlier : []; // not the statement of a prefix
     const elapsedMs = performance.now() - startedAt;
-    return { document, span, state, startedAt, elapsedMs, result, earlier, notices, cancel };
+    const { phase, transaction } = session.state.value;
+    const transactionAfter = phase === 'lost' ? 'lost' : transaction;
+    return { document, span, state, startedAt, elapsedMs, result, earlier, notices, transactionAfter, kept, cancel };
   };
   // Only the server knows whether a cancel request came in time.
   const failed = (error: unknown): Run => {
@@ -76,7 +87,13 @@ export async function runSpan(tab: Tab, span: Span, mode: keyof typeof PREFIXES 
   setRun(id, now('running'));
   const ticker = setInterval(() => setRun(id, now('running')), REDRAW_MS);
   const run = await session
-    .run({ text: prefix + text, isRolledBack: mode !== 'run', signal, onStart: (started) => (reply = started) })
+    .run({
+      text: prefix + text,
+      isRolledBack: mode !== 'run',
+      marksEnd,
+      signal,
+      onStart: (started) => (reply = started),
+    })
     .then(() => now('done'), failed);
   clearInterval(ticker);
   const { result } = run;

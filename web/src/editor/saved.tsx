@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { login } from '../api/client';
 import { MODIFIER, oneLine } from '../lib/format';
-import { holdsPassword } from '../lib/sql';
+import { holdsPassword } from '../lib/passwords';
 import { load, save, Store, useStore } from '../lib/store';
 import { Button, Field, Input, matches, Search } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';

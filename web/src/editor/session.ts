@@ -9,7 +9,7 @@
 // something in a session, and by the refusal itself if it has had a session.
 import { login, problemOf, select, ServerError } from '../api/client';
 import { Connection, refusesWebSocket, type Transaction } from '../api/connection';
-import { Reply } from '../api/reply';
+import { END_MARK, Reply } from '../api/reply';
 import type { Problem } from '../api/result';
 import { queryWithoutSession } from '../api/sessionless';
 import { Store } from '../lib/store';
@@ -67,6 +67,8 @@ export interface Request {
   text: string;
   /** Neither its effects nor its error reach the user's transaction. */
   isRolledBack: boolean;
+  /** In a session, END_MARK follows the text. */
+  marksEnd: boolean;
   /** Aborting it cancels the statement, and keeps the session. */
   signal: AbortSignal;
   onStart: (reply: Reply) => void;
@@ -175,7 +177,12 @@ export class Session {
     signal.throwIfAborted();
     if (!login.value) throw new Error('Sign in again.');
     // Given at the login, the search path that the tab shows is safe from a reload of the server's configuration.
-    const own = { application_name: 'console', search_path: this.state.value.searchPath ?? '' };
+    // A default that rounds floats would change them in exports.
+    const own = {
+      application_name: 'console',
+      search_path: this.state.value.searchPath ?? '',
+      extra_float_digits: '1',
+    };
     const settings = { ...Object.fromEntries(limits.map((row) => [row.name, row.value])), ...own };
     const connection = (this.connection = new Connection(login.value, settings, (reason) => this.lose(reason)));
     const giveUp = () => connection.close({ message: 'Canceled.', code: '57014' });
@@ -185,7 +192,7 @@ export class Session {
     return connection;
   }
 
-  private async send(connection: Connection, { text, signal, onStart }: Request): Promise<void> {
+  private async send(connection: Connection, { text, marksEnd, signal, onStart }: Request): Promise<void> {
     signal.throwIfAborted();
     let timer: number | undefined;
     const cancel = () => {
@@ -195,7 +202,7 @@ export class Session {
     signal.addEventListener('abort', cancel);
     this.isRunning = true;
     try {
-      await connection.query(text, onStart);
+      await connection.query(marksEnd ? text + END_MARK : text, onStart);
     } finally {
       this.isRunning = false;
       signal.removeEventListener('abort', cancel);

@@ -1,13 +1,17 @@
 // The row of tabs. A dot marks one that runs, is in a transaction or has lost its session.
-import { oneLine } from '../lib/format';
+import { useState } from 'preact/hooks';
+import { dateTime, oneLine } from '../lib/format';
 import { useStore } from '../lib/store';
 import { Button } from '../ui/controls';
+import { Dialog } from '../ui/dialog';
 import { Icon } from '../ui/icon';
+import { SqlText } from '../ui/sql_text';
+import { type ClosedTab, closedTabs, setClosedTabs } from './closed';
 import { confirmEnd } from './confirm';
 import { showsExplorer } from './explorer';
 import { closeTab, openTab, selectTab, type Tab } from './workspace';
 
-function titleOf({ name, text }: Tab): string {
+function titleOf({ name, text }: Pick<Tab, 'name' | 'text'>): string {
   const line = name ?? /\S.*/.exec(text)?.[0].replace(/^--\s*/, '');
   return line ? oneLine(line, 28) : 'New query';
 }
@@ -18,6 +22,38 @@ function Mark({ tab }: { tab: Tab }) {
   if (phase === 'lost') return <span class="dot plain" title="Session lost" />;
   if (transaction === 'none') return <Icon name={tab.name === undefined ? 'editor' : 'bookmark'} />;
   return <span class={`dot ${transaction === 'open' ? 'warn' : 'bad'}`} title={`Transaction ${transaction}`} />;
+}
+
+function ClosedTabs() {
+  const list = useStore(closedTabs);
+  const [isOpen, setIsOpen] = useState(false);
+  const reopen = (tab: ClosedTab) => {
+    setIsOpen(false);
+    openTab(tab.text, tab.name);
+    setClosedTabs(closedTabs.value.filter((other) => other !== tab));
+  };
+  if (list.length === 0) return null;
+  return (
+    <>
+      <Button icon="undo" kind="quiet" title="Reopen a closed tab" onClick={() => setIsOpen(true)} />
+      {isOpen && (
+        <Dialog isDismissible title="Closed tabs" onClose={() => setIsOpen(false)}>
+          <div class="dialog-body">
+            <ul class="saved-queries">
+              {list.map((tab) => (
+                <li key={tab.text}>
+                  <button type="button" onClick={() => reopen(tab)}>
+                    <b>{[tab.name && titleOf(tab), dateTime(tab.time)].filter(Boolean).join(' · ')}</b>
+                    <SqlText text={tab.text} />
+                  </button>
+                </li>
+              ))}
+            </ul>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
 }
 
 export function TabStrip({ list, active }: { list: Tab[]; active: Tab }) {
@@ -42,6 +78,7 @@ export function TabStrip({ list, active }: { list: Tab[]; active: Tab }) {
         </div>
       ))}
       <Button icon="plus" kind="quiet" title="New tab" onClick={() => openTab()} />
+      <ClosedTabs />
     </div>
   );
 }

@@ -1,9 +1,12 @@
 // The editor's tabs with their sessions, and the history. They outlive the page, so a statement runs on while the user
 // looks at another one.
 import { login, loginEnd } from '../api/client';
-import { holdsPassword } from '../lib/sql';
-import { load, save, Store } from '../lib/store';
+import type { Kept } from '../lib/kept';
+import { holdsPassword, withoutPasswords } from '../lib/passwords';
+import { type Area, load, save, Store } from '../lib/store';
 import { navigate } from '../shell/router';
+import { noteClosed, setClosedTabs } from './closed';
+import type { Cursor } from './code';
 import type { Run } from './run';
 import { Session, type SessionState } from './session';
 
@@ -12,6 +15,9 @@ export interface Tab {
   text: string;
   /** Of the saved query that it shows. */
   name?: string;
+  cursor?: Cursor;
+  /** The state of its editor. */
+  kept: Kept;
   session: Session;
   run?: Run;
 }
@@ -19,6 +25,7 @@ export interface Tab {
 /** What is stored beside the text of a tab. */
 interface TabDetails {
   name?: string;
+  cursor?: Cursor;
   isActive?: boolean;
   state?: SessionState;
 }
@@ -42,11 +49,14 @@ export const history = new Store<HistoryEntry[]>([]);
 let owner: string | undefined;
 let database: string | undefined;
 let lastId = 0;
+/** The texts that this window last loaded or shared. Any others in the shared storage are another window's. */
+let sharedTexts: string[] = [];
+let areTabsStored = true;
 
-function newTab(text: string, { name, state }: TabDetails = {}): Tab {
+function newTab(text: string, { name, cursor, state }: TabDetails = {}): Tab {
   const session = new Session(state);
   session.state.subscribe(() => storeTabs(false));
-  return { id: ++lastId, text, name, session };
+  return { id: ++lastId, text, name, cursor, kept: new Map(), session };
 }
 
 function endSession({ session, run }: Tab, why: string): void {
@@ -60,23 +70,35 @@ function loadTabs(user: string): void {
   const texts = load<string[]>(area, `tabs.${user}`, []);
   const details = load<TabDetails[]>(area, `tabDetails.${user}`, []);
   const list = (texts.length > 0 ? texts : ['']).map((text, i) => newTab(text, details[i]));
+  sharedTexts = texts;
   tabs.set(list);
   activeTab.set((list.find((_, i) => details[i]?.isActive) ?? list[0])?.id ?? 0);
 }
 
-/** Only an edit replaces what another window has stored: the end of an idle session must not. */
+function detailsOf({ id, text, name, cursor, session, run }: Tab): TabDetails {
+  const state = { wasRunning: run?.state === 'running', ...session.state.value };
+  const stored = (offset: number) => withoutPasswords(text.slice(0, offset)).length;
+  const storedCursor = cursor && { anchor: stored(cursor.anchor), head: stored(cursor.head) };
+  return { name, cursor: storedCursor, isActive: id === activeTab.value, state };
+}
+
+/**
+ * Only an edit replaces the tabs that another window has stored: the end of an idle session must not. They then count
+ * as closed, because that window may be gone.
+ */
 function storeTabs(isEdit = true): void {
-  const list = tabs.value.filter(({ text }) => !holdsPassword(text));
-  const texts = list.map(({ text }) => text);
-  const details = list.map(({ id, name, session, run }): TabDetails => {
-    const state = { wasRunning: run?.state === 'running', ...session.state.value };
-    return { name, isActive: id === activeTab.value, state };
-  });
-  const key = `tabs.${owner ?? ''}`;
-  const mayShare = isEdit || JSON.stringify(load('localStorage', key, texts)) === JSON.stringify(texts);
-  for (const area of mayShare ? (['sessionStorage', 'localStorage'] as const) : (['sessionStorage'] as const)) {
-    if (save(area, key, texts)) save(area, `tabDetails.${owner ?? ''}`, details);
-  }
+  if (owner === undefined || tabs.value.length === 0) return;
+  const [key, detailsKey] = [`tabs.${owner}`, `tabDetails.${owner}`];
+  const texts = tabs.value.map(({ text }) => withoutPasswords(text));
+  const details = tabs.value.map(detailsOf);
+  const store = (area: Area) => save(area, key, texts) && save(area, detailsKey, details);
+  const shared = load('localStorage', key, texts);
+  areTabsStored = store('sessionStorage');
+  if (!isEdit && JSON.stringify(shared) !== JSON.stringify(texts)) return;
+  const own = new Set([...sharedTexts, ...texts]);
+  noteClosed(shared.filter((text) => !own.has(text)).map((text) => ({ text })));
+  if (store('localStorage')) sharedTexts = texts;
+  else areTabsStored = false;
 }
 
 /** Each role has its own tabs and history, and a session ends with its login. */
@@ -96,19 +118,30 @@ function followLogin(): void {
 followLogin();
 login.subscribe(followLogin);
 addEventListener('beforeunload', (event) => {
-  if (tabs.value.some(({ session }) => session.inTransaction)) event.preventDefault();
+  const losesText = !areTabsStored && tabs.value.some(({ text }) => text !== '');
+  if (losesText || tabs.value.some(({ session }) => session.inTransaction)) event.preventDefault();
 });
 // A browser may keep a page that was left, with its sockets, for its Back button.
-addEventListener('pagehide', () => tabs.value.forEach((tab) => endSession(tab, 'The page was reloaded or closed.')));
+addEventListener('pagehide', () => {
+  for (const tab of tabs.value) endSession(tab, 'The page was reloaded or closed.');
+  storeTabs(false);
+});
 
-export function setHistory(entries: HistoryEntry[]): void {
+function setHistory(entries: HistoryEntry[]): void {
   history.set(entries.slice(0, HISTORY_ENTRIES_MAX));
   save('localStorage', `history.${owner ?? ''}`, history.value);
 }
 
-export function changeTab(id: number, change: Partial<Pick<Tab, 'text' | 'name'>>): void {
-  tabs.set(tabs.value.map((tab) => (tab.id === id ? { ...tab, ...change } : tab)));
-  storeTabs();
+export function clearHistory(): void {
+  setHistory([]);
+  setClosedTabs([]);
+}
+
+/** A move of the cursor alone is stored with the next change, or when the page is left. */
+export function changeTab(id: number, change: Partial<Pick<Tab, 'text' | 'name' | 'cursor'>>): void {
+  const before = tabs.value.find((tab) => tab.id === id);
+  tabs.set(tabs.value.map((tab) => (tab === before ? { ...tab, ...change } : tab)));
+  if (change.name !== undefined || change.text !== before?.text) storeTabs();
 }
 
 export function setRun(id: number, run: Run): void {
@@ -119,14 +152,15 @@ export function setRun(id: number, run: Run): void {
 
 export function selectTab(id: number): void {
   activeTab.set(id);
-  storeTabs();
+  storeTabs(false);
 }
 
 /** A text takes the place of an empty tab that has run nothing. */
 export function openTab(text = '', name?: string): Tab {
   const tab = newTab(text, { name });
   tabs.set([...tabs.value.filter((other) => text === '' || other.text !== '' || other.run), tab]);
-  selectTab(tab.id);
+  activeTab.set(tab.id);
+  storeTabs();
   navigate('editor');
   return tab;
 }
@@ -134,10 +168,12 @@ export function openTab(text = '', name?: string): Tab {
 export function closeTab(tab: Tab): void {
   const at = tabs.value.findIndex(({ id }) => id === tab.id);
   endSession(tab, 'The tab was closed.');
+  noteClosed(tabs.value.filter(({ id }) => id === tab.id));
   tabs.set(tabs.value.filter(({ id }) => id !== tab.id));
   const neighbour = tabs.value[Math.max(0, at - 1)];
-  if (neighbour) selectTab(activeTab.value === tab.id ? neighbour.id : activeTab.value);
-  else openTab();
+  if (!neighbour) openTab();
+  else if (activeTab.value === tab.id) activeTab.set(neighbour.id);
+  storeTabs();
 }
 
 export function remember(text: string, database: string, run: Run): void {

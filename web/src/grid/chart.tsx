@@ -1,6 +1,6 @@
 // A result as a chart: the choice of its shape and its columns.
-import { useState } from 'preact/hooks';
 import { oneLine } from '../lib/format';
+import { useKept } from '../lib/kept';
 import { Field, Segments, Select } from '../ui/controls';
 import { Bars } from './bars';
 import type { Source } from './grid';
@@ -20,13 +20,15 @@ export function ResultChart(source: Source) {
   const kinds = source.columns.map(({ type }) => kindOf(type));
   const all = source.columns.map(({ name }, i) => [String(i), oneLine(name)] as const);
   const numeric = all.filter((_, i) => kinds[i] === 'number');
-  const [shape, setShape] = useState<(typeof SHAPES)[number][0]>(kinds.includes('time') ? 'line' : 'bar');
-  const [chosenX, setX] = useState<string>();
-  const [y, setY] = useState(numeric.at(-1)?.[0] ?? '0');
+  const [shape, setShape] = useKept<(typeof SHAPES)[number][0]>('shape', () =>
+    kinds.includes('time') ? 'line' : 'bar',
+  );
+  const [chosenX, setX] = useKept<string | undefined>('x', () => undefined);
+  const [y, setY] = useKept('y', () => numeric.at(-1)?.[0] ?? '0');
 
   const label = all[kinds.indexOf('time')] ?? all.find((_, i) => kinds[i] !== 'number');
   const x = chosenX ?? ((shape === 'scatter' ? numeric.at(-2) : undefined) ?? label)?.[0] ?? '0';
-  const [series, setSeries] = useState(() => String(groupingColumn(source, Number(x)) ?? 'one'));
+  const [series, setSeries] = useKept('series', () => String(groupingColumn(source, Number(x), Number(y)) ?? 'one'));
   const ys = series === 'numbers' ? numeric.map(([i]) => i).filter((i) => i !== x || i === y) : [y];
   const axes = { x: Number(x), ys: ys.map(Number), group: /^\d/.test(series) ? Number(series) : undefined };
   const seriesOptions = [

@@ -1,6 +1,7 @@
 // Rows as a file, or as text for the clipboard.
 import type { Cell, Column } from '../api/result';
 import { JsonResult } from '../api/sessionless';
+import { count } from '../lib/format';
 import { arrayElements, type Elements } from './literals';
 import { kindOf } from './values';
 
@@ -92,6 +93,10 @@ export function jsonParts(result: Exported, order: number[]): string[] {
   };
   return ['[', ...order.map(object), '\n]\n'];
 }
+
+/** Why no file is written of a result that has more rows than were kept. */
+export const tooManyRows = (keptCount: number): string =>
+  `The browser can hold only ${count(keptCount)} of these rows. Narrow the condition, or use COPY or curl.`;
 
 export function download(name: string, parts: string[]): void {
   const link = document.createElement('a');

@@ -1,7 +1,8 @@
 // A grid that draws only the cells in view, so its cost does not depend on the size of the result.
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { Cell, Column } from '../api/result';
 import { count, oneLine, px } from '../lib/format';
+import { useKept } from '../lib/kept';
 import type { Anchor } from '../ui/dialog';
 import { Icon } from '../ui/icon';
 import { useSize } from '../ui/layout';
@@ -78,16 +79,21 @@ export function Grid(props: Props) {
   const { columns, rowCount, cells, sort, onSort, onOpen, checked } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const size = useSize(scroller);
-  const [scroll, setScroll] = useState({ top: 0, left: 0 });
-  const ownSelected = useState<Selection>();
+  const [scroll, setScroll] = useKept('scroll', () => ({ top: 0, left: 0 }));
+  const ownSelected = useKept<Selection | undefined>('selection', () => undefined);
   const [selection, setSelection] = props.selected ?? ownSelected;
-  const [dragged, setDragged] = useState<Record<number, number>>({});
+  const [dragged, setDragged] = useKept<Record<number, number>>('widths', () => ({}));
   const fitting = useMemo(() => fittingWidths(props), [columns, Math.floor(Math.log10(rowCount))]);
   const kinds = useMemo(() => columns.map(({ type }) => kindOf(type)), [columns]);
+  const order = JSON.stringify(sort);
+  const drawnOrder = useRef(order);
+  useLayoutEffect(() => scroller.current?.scrollTo(scroll), []);
   useLayoutEffect(() => {
+    if (order === drawnOrder.current) return;
+    drawnOrder.current = order;
     scroller.current?.scrollTo({ top: 0 });
     setSelection(undefined);
-  }, [sort]);
+  }, [order]);
 
   const gutterPx = Math.ceil(count(rowCount).length * CHAR_PX) + 24 + (checked ? CHECKBOX_PX : 0);
   const edges = [gutterPx];
@@ -121,6 +127,12 @@ export function Grid(props: Props) {
       top: clamp(offsetPx, (row + 1) * ROW_PX - bodyPx, row * ROW_PX) / scale,
       left: Math.min(Math.max(scroll.left, edge(column + 1) - size.width), edge(column) - gutterPx),
     });
+
+  // The caller may move the selection along with a row.
+  const selectedCell = selection?.anchor === selection?.focus ? selection?.focus : undefined;
+  useLayoutEffect(() => {
+    if (selectedCell && rows.length > 0 && !rows.includes(selectedCell.row)) reveal(selectedCell);
+  }, [selectedCell?.row]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.target !== scroller.current || rowCount === 0) return;

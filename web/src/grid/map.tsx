@@ -1,6 +1,7 @@
 // Draws a result's geometries in their own coordinates. There is no base map, which would have to come from another host.
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { count, oneLine, plural } from '../lib/format';
+import { useKept } from '../lib/kept';
 import { Button, Field, Select } from '../ui/controls';
 import { type Figure, figuresOf, isSpatial } from './geometry';
 import type { Source } from './grid';
@@ -58,7 +59,8 @@ function rowText({ columns, cells }: Source, row: number): string {
 export function ResultMap(source: Source) {
   const options = source.columns.flatMap((c, i) => (isSpatial(c) ? [[String(i), oneLine(c.name)] as const] : []));
   const frame = useRef<SVGSVGElement>(null);
-  const [column, setColumn] = useState(options[0]?.[0] ?? '0');
+  const [chosen, setColumn] = useKept('geometry', () => '');
+  const column = (options.find(([index]) => index === chosen) ?? options[0])?.[0] ?? '0';
   const [{ x, y, side }, setView] = useState(WHOLE);
   const [pointed, setPointed] = useState<string>();
   const { picture, summary } = useMemo(() => drawingOf(source, Number(column)), [source.columns, column]);

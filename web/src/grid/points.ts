@@ -32,15 +32,20 @@ function numberOf<Key>(numbers: Map<Key, number>, key: Key): number {
   return numbers.get(key) ?? 0;
 }
 
-/** If values of `x` repeat, the column of labels that tells those rows apart. One line through them would zigzag. */
-export function groupingColumn({ columns, rowCount, cells }: Source, x: number): number | undefined {
+/**
+ * If values of `x` repeat, the column that tells those rows apart with the fewest values. One line through them would
+ * zigzag. An integer can be a label, as the number of a shop is.
+ */
+export function groupingColumn({ columns, rowCount, cells }: Source, x: number, y: number): number | undefined {
   const rows = sampleRows(rowCount, POINTS_MAX).map((row) => cells(row));
   const distinct = (...key: number[]) => new Set(rows.map((row) => JSON.stringify(key.map((i) => row[i])))).size;
   if (distinct(x) === rows.length) return undefined;
-  const found = columns.findIndex(
-    ({ type }, i) => kindOf(type) !== 'number' && distinct(i) <= SERIES_MAX && distinct(x, i) === rows.length,
-  );
-  return found < 0 ? undefined : found;
+  const labels = columns.flatMap(({ type }, column) => {
+    const isLabel = column !== y && (kindOf(type) !== 'number' || /^(smallint|integer|bigint)$/.test(type));
+    return isLabel && distinct(x, column) === rows.length ? { column, valueCount: distinct(column) } : [];
+  });
+  const [fewest] = labels.sort((a, b) => a.valueCount - b.valueCount);
+  return fewest && fewest.valueCount <= Math.max(SERIES_MAX, rows.length / 2) ? fewest.column : undefined;
 }
 
 /** The arithmetic of an axis needs room above its values. */

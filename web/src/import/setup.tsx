@@ -137,7 +137,11 @@ export function Setup({ file, onDone }: { file: File; onDone: (report: Report) =
         </Card>
         <Destination value={destination} proposed={report?.table} onChange={setDestination} />
       </div>
-      <Failure problem={problem ?? loading.problem} />
+      <Failure problem={problem ?? loading.problem}>
+        {!problem && loading.problem?.isUnanswered && (
+          <p>The file may have been imported. Look at the table before you import it again.</p>
+        )}
+      </Failure>
       {loading.busy && !isNew && (
         <Waiting waiter={{ copiesInto: [destination.schema, destination.name] }} advice="Cancel ends the import." />
       )}

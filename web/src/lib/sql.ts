@@ -139,6 +139,3 @@ export function spanOfPosition(text: string, position: number): Span {
   for (let n = 1; n < position && from < text.length; n++) from += (text.codePointAt(from) ?? 0) > 0xffff ? 2 : 1;
   return from < text.length ? tokenAt(text, from) : { from: Math.max(0, text.length - 1), to: text.length };
 }
-
-/** Such a text is never written to the browser's storage. */
-export const holdsPassword = (text: string): boolean => /\bpassword\s*(?:e?'|u&'|\$|\/\*|--)/i.test(text);

@@ -28,7 +28,7 @@ export function useStore<T>(store: Store<T>): T {
   return store.value;
 }
 
-type Area = 'localStorage' | 'sessionStorage';
+export type Area = 'localStorage' | 'sessionStorage';
 
 /** A browser may forbid storage, or have none left. The console then forgets when the page closes. */
 export function load<T>(area: Area, key: string, fallback: T): T {

@@ -20,6 +20,9 @@ interface Session {
   state: string | null;
   query: string | null;
   stateMs: number | null;
+  /** When the session and its statement began, as exact texts. They tell these from later ones with the same pid. */
+  sessionStart: string | null;
+  statementStart: string | null;
   blockers: number[];
   /** The lock that it waits for. */
   lock: string | null;
@@ -29,6 +32,8 @@ interface Session {
 const SESSIONS = `
   select a.pid, a.usename as role, a.datname as database, a.application_name as application,
          host(a.client_addr) as address, a.state, a.query,
+         extract(epoch from a.backend_start)::text as "sessionStart",
+         extract(epoch from a.query_start)::text as "statementStart",
          greatest(0, extract(epoch from clock_timestamp() - a.state_change) * 1000) as "stateMs",
          case when w.pid is null then '{}' else pg_blocking_pids(a.pid) end as blockers,
          case when w.locktype = 'transactionid' then 'a row'
@@ -44,11 +49,13 @@ const SIGNALS = {
     title: 'Cancel the statement',
     verb: 'Cancel statement',
     effect: 'The statement fails, and the session stays connected.',
+    ended: 'This statement has ended already. Nothing was canceled.',
   },
   terminate: {
     title: 'Terminate the session',
     verb: 'Terminate',
     effect: 'Its transaction is rolled back, and its connection is closed.',
+    ended: 'This session has ended already.',
   },
 };
 
@@ -57,14 +64,25 @@ interface Signal {
   session: Session;
 }
 
+/** Signals only the session that the dialog shows and, given $3, only during the statement that it shows. */
+const signalQuery = (kind: Signal['kind']) => `
+  select pg_${kind}_backend(pid) from pg_stat_activity
+  where pid = $1 and extract(epoch from backend_start)::text is not distinct from $2
+    and ($3::text is null or state = 'active' and extract(epoch from query_start)::text = $3 and query = $4)`;
+
 function SignalDialog({ kind, session, onDone, onClose }: Signal & { onDone: () => void; onClose: () => void }) {
-  const { title, verb, effect } = SIGNALS[kind];
+  const { title, verb, effect, ended } = SIGNALS[kind];
   const action = async (task: Task) => {
-    const { rows } = await task.execute(`select pg_${kind}_backend($1)`, [String(session.pid)]);
-    toast(
-      rows[0]?.[0] === true ? `Session ${session.pid} was told to stop` : `Session ${session.pid} has ended already`,
-    );
+    const statement = kind === 'cancel' ? (session.statementStart ?? '') : null;
+    const { rows } = await task.execute(signalQuery(kind), [
+      String(session.pid),
+      session.sessionStart,
+      statement,
+      session.query,
+    ]);
     onDone();
+    if (rows[0]?.[0] !== true) throw new Error(ended);
+    toast(`Session ${session.pid} was told to stop`);
   };
   return (
     <FormDialog isDangerous title={`${title}?`} verb={verb} action={action} onClose={onClose}>

@@ -19,6 +19,8 @@ export interface Attribute {
   isKey: boolean;
   /** The server computes it, and no statement may set it. */
   isGenerated: boolean;
+  mayInsert: boolean;
+  mayUpdate: boolean;
   comment: string | null;
 }
 
@@ -33,7 +35,9 @@ export const ATTRIBUTES = `
          case when a.attidentity <> '' then 'identity'
               else coalesce(pg_get_expr(d.adbin, d.adrelid), t.typdefault) end as default,
          coalesce(a.attnum = any (k.conkey), false) as "isKey",
-         a.attgenerated <> '' or a.attidentity = 'a' as "isGenerated", col_description(a.attrelid, a.attnum) as comment
+         a.attgenerated <> '' or a.attidentity = 'a' as "isGenerated", col_description(a.attrelid, a.attnum) as comment,
+         has_column_privilege(a.attrelid, a.attnum, 'insert') as "mayInsert",
+         has_column_privilege(a.attrelid, a.attnum, 'update') as "mayUpdate"
   from pg_attribute a
   join pg_type t on t.oid = a.atttypid
   join pg_type b on b.oid = pg_basetype(a.atttypid)

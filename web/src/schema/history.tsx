@@ -1,19 +1,19 @@
 // The newest changes of a table, by transaction, and undoing one.
 import { useState } from 'preact/hooks';
-import type { Relation } from '../api/catalog';
+import { type Relation, reloadCatalog, useDefinitions } from '../api/catalog';
 import { members } from '../api/events';
 import { useRows } from '../api/hooks';
 import type { Task } from '../api/task';
 import { isSpatial } from '../grid/geometry';
 import { geoJsonText } from '../grid/geometry_text';
 import { count, dateTime, oneLine, plural } from '../lib/format';
-import { literal, qualified } from '../lib/sql';
-import { Button, Field, Select } from '../ui/controls';
+import { Button } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
 import { Await, Badge, Card, Empty, type Tone } from '../ui/layout';
 import { Table } from '../ui/table';
 import { toast } from '../ui/toast';
 import type { Attribute } from './attributes';
+import { AlsoWritten, KeepHistoryDialog } from './keep_history';
 
 interface Change {
   id: string;
@@ -43,7 +43,24 @@ const WINDOW = `
   where c.oid in (select $1::oid union select relid::oid from pg_partition_ancestors($1::oid)) and o like 'history=%'`;
 
 const TONES: Record<string, Tone> = { insert: 'good', update: 'info', delete: 'bad', truncate: 'bad' };
-const SPANS = ['1 hour', '1 day', '7 days', '30 days'].map((text) => [text, text] as const);
+const SHOWN_CHARS_MAX = 80;
+const CONTEXT_CHARS = 16;
+
+/** The part of `text` in which it differs from `other`, with some characters around it. */
+function difference(text: string, other: string): string {
+  if (text.length <= SHOWN_CHARS_MAX) return oneLine(text);
+  const shorter = Math.min(text.length, other.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && text[head] === other[head]) head++;
+  while (head + tail < shorter && text.at(-1 - tail) === other.at(-1 - tail)) tail++;
+  const [from, to] = [Math.max(0, head - CONTEXT_CHARS), Math.min(text.length, text.length - tail + CONTEXT_CHARS)];
+  const half = SHOWN_CHARS_MAX / 2;
+  const part =
+    to - from > SHOWN_CHARS_MAX
+      ? `${text.slice(from, from + half)}…${text.slice(to - half, to)}`
+      : text.slice(from, to);
+  return oneLine(`${from > 0 ? '…' : ''}${part}${to < text.length ? '…' : ''}`);
+}
 
 /** An update shows the key and what has changed. */
 function Values({ change, attributes }: { change: Change; attributes: Attribute[] }) {
@@ -52,9 +69,9 @@ function Values({ change, attributes }: { change: Change; attributes: Attribute[
   if (change.op === 'schema') return <span class="muted">The table's definition has changed.</span>;
   const names = [...new Set([...attributes.map(({ name }) => name), ...before.keys(), ...after.keys()])];
   const isKey = (name: string) => attributes.some((a) => a.isKey && a.name === name);
-  const shown = (name: string, json = '') => {
+  const textOf = (name: string, json = '') => {
     const isGeometry = attributes.some((a) => a.name === name && isSpatial({ type: a.baseName }));
-    return oneLine(isGeometry ? geoJsonText(json) : json, 80);
+    return isGeometry ? geoJsonText(json) : json;
   };
   return (
     <div class="wrapped values">
@@ -62,10 +79,11 @@ function Values({ change, attributes }: { change: Change; attributes: Attribute[
         const [old, now] = [before.get(name), after.get(name)];
         const isChanged = change.op === 'update' && old !== now;
         if ((old ?? now) === undefined || (change.op === 'update' && !isChanged && !isKey(name))) return null;
+        const [oldText, text] = [textOf(name, old ?? now), textOf(name, now ?? old)];
         return (
           <span key={name}>
-            <span class="muted">{oneLine(name)}</span> {isChanged && <del>{shown(name, old)}</del>}{' '}
-            <code>{shown(name, now ?? old)}</code>
+            <span class="muted">{oneLine(name)}</span> {isChanged && <del>{difference(oldText, text)}</del>}{' '}
+            <code>{isChanged ? difference(text, oldText) : oneLine(text, SHOWN_CHARS_MAX)}</code>
           </span>
         );
       })}
@@ -88,7 +106,17 @@ const DRY_RUN = `
          count(*) over () as total, count(conflict_xid) over () as conflicts
   from rustdb_undo($1::bigint, true) order by conflict_xid is null, n limit 8`;
 
-function UndoDialog({ xid, onDone, onClose }: { xid: string; onDone: () => void; onClose: () => void }) {
+function UndoDialog({
+  oid,
+  xid,
+  onDone,
+  onClose,
+}: {
+  oid: string;
+  xid: string;
+  onDone: () => void;
+  onClose: () => void;
+}) {
   const plan = useRows<Step>(DRY_RUN, [xid]);
   const action = async (task: Task) => {
     await task.execute('select count(*) from rustdb_undo($1::bigint)', [xid]);
@@ -119,6 +147,7 @@ function UndoDialog({ xid, onDone, onClose }: { xid: string; onDone: () => void;
           </>
         )}
       </Await>
+      {plan.problem?.message.includes('no history') && <AlsoWritten oid={oid} />}
     </FormDialog>
   );
 }
@@ -130,7 +159,8 @@ function Transaction({
 }: {
   changes: Change[];
   attributes: Attribute[];
-  onUndo: () => void;
+  /** Without it, the transaction cannot be undone. */
+  onUndo?: () => void;
 }) {
   const [first] = changes;
   if (!first) return null;
@@ -141,7 +171,12 @@ function Transaction({
         .filter(Boolean)
         .join(' · ')}
       actions={
-        <Button icon="undo" kind="quiet" disabled={changes.every(({ op }) => op === 'schema')} onClick={onUndo}>
+        <Button
+          icon="undo"
+          kind="quiet"
+          disabled={!onUndo || changes.every(({ op }) => op === 'schema')}
+          onClick={onUndo}
+        >
           Undo
         </Button>
       }
@@ -160,6 +195,11 @@ function Transaction({
 function Changes({ oid, attributes, span }: { oid: string; attributes: Attribute[]; span: string }) {
   const data = useRows<Change>(CHANGES, [oid]);
   const [undone, setUndone] = useState<string>();
+  const hasKey = attributes.some(({ isKey }) => isKey);
+  const reload = () => {
+    data.reload();
+    void reloadCatalog();
+  };
   const xids = [...new Set(data.rows?.map(({ xid }) => xid))];
   return (
     <>
@@ -167,7 +207,7 @@ function Changes({ oid, attributes, span }: { oid: string; attributes: Attribute
         Changes are kept for {span}.
         {xids.length === TRANSACTIONS_MAX && ` These are the last ${xids.length} transactions.`}
         <span class="actions">
-          <Button icon="refresh" kind="quiet" title="Reload" onClick={data.reload} />
+          <Button icon="refresh" kind="quiet" title="Reload" onClick={reload} />
         </span>
       </div>
       <div class="page">
@@ -181,61 +221,52 @@ function Changes({ oid, attributes, span }: { oid: string; attributes: Attribute
                   key={xid}
                   changes={rows.filter((change) => change.xid === xid)}
                   attributes={attributes}
-                  onUndo={() => setUndone(xid)}
+                  onUndo={hasKey ? () => setUndone(xid) : undefined}
                 />
               ))
             )
           }
         </Await>
       </div>
-      {undone !== undefined && <UndoDialog xid={undone} onDone={data.reload} onClose={() => setUndone(undefined)} />}
-    </>
-  );
-}
-
-function NoHistory({ relation, onChanged }: { relation: Relation; onChanged: () => void }) {
-  const [isOpen, setIsOpen] = useState(false);
-  const [span, setSpan] = useState('7 days');
-  const statement = `alter table ${qualified(relation.schema, relation.name)} set (history = ${literal(span)})`;
-  return (
-    <>
-      <Empty
-        icon="clock"
-        title="This table keeps no history"
-        note="With one you can see who changed what, and undo it."
-      >
-        <Button kind="primary" onClick={() => setIsOpen(true)}>
-          Keep history
-        </Button>
-      </Empty>
-      {isOpen && (
-        <FormDialog
-          title="Keep this table's history?"
-          verb="Keep"
-          action={(task) => task.execute(statement).then(onChanged)}
-          onClose={() => setIsOpen(false)}
-        >
-          <Field label="For">
-            <Select options={SPANS} value={span} onChange={setSpan} />
-          </Field>
-          <p>Deleted rows stay readable for that long, and each write also stores its old and new row.</p>
-        </FormDialog>
+      {undone !== undefined && (
+        <UndoDialog oid={oid} xid={undone} onDone={data.reload} onClose={() => setUndone(undefined)} />
       )}
     </>
   );
 }
 
 export function TableHistory({ relation, attributes }: { relation: Relation; attributes: Attribute[] }) {
-  const kept = useRows<{ span: string }>(WINDOW, [relation.oid]);
+  const kept = useDefinitions<{ span: string }>(WINDOW, [relation.oid]);
+  const [dialog, setDialog] = useState<{ isKept: boolean }>();
+  const hasKey = attributes.some(({ isKey }) => isKey);
+  const changes = (span: string) => (
+    <>
+      {!hasKey && (
+        <div class="row-note">
+          <span class="history-note">These changes cannot be undone, because the table has no primary key.</span>
+          <Button kind="quiet" onClick={() => setDialog({ isKept: true })}>
+            Add a primary key
+          </Button>
+        </div>
+      )}
+      <Changes oid={relation.oid} attributes={attributes} span={span} />
+    </>
+  );
+  const offer = (
+    <Empty
+      icon="clock"
+      title="This table keeps no history"
+      note={`With one you can see who changed what, and undo it${hasKey ? '' : ' once the table has a primary key'}.`}
+    >
+      <Button kind="primary" onClick={() => setDialog({ isKept: false })}>
+        Keep history
+      </Button>
+    </Empty>
+  );
   return (
-    <Await data={kept}>
-      {([option]) =>
-        option ? (
-          <Changes oid={relation.oid} attributes={attributes} span={option.span} />
-        ) : (
-          <NoHistory relation={relation} onChanged={kept.reload} />
-        )
-      }
-    </Await>
+    <>
+      <Await data={kept}>{([option]) => (option ? changes(option.span) : offer)}</Await>
+      {dialog && <KeepHistoryDialog {...{ relation, attributes, ...dialog }} onClose={() => setDialog(undefined)} />}
+    </>
   );
 }

@@ -1,8 +1,7 @@
 // The schema browser: the relations at the left, and one of them or all with their sizes at the right.
 import { Fragment } from 'preact';
-import { useState } from 'preact/hooks';
-import { catalog, KIND_NAMES, type Relation } from '../api/catalog';
-import { useRows } from '../api/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { catalog, KIND_NAMES, type Relation, reloadCatalog, useDefinitions } from '../api/catalog';
 import { openTab } from '../editor/workspace';
 import { bytes, count, oneLine, plural, px } from '../lib/format';
 import { useStore } from '../lib/store';
@@ -31,6 +30,7 @@ function RelationList({ relations, chosen }: { relations: Relation[]; chosen: Re
   const [filter, setFilter] = useState('');
   const [withSystem, setWithSystem] = useState(chosen?.isSystem ?? false);
   const byOid = useRelations();
+  const { problem } = useStore(catalog);
   const expanded = new Set(chosen && [chosen, ...ancestorsOf(chosen, byOid)]);
   // Partitions are listed below the chosen table, or by a search.
   const entries = (relation: Relation, schema: string, depth: number): Entry[] => [
@@ -49,6 +49,7 @@ function RelationList({ relations, chosen }: { relations: Relation[]; chosen: Re
     <aside class="relations" aria-label="Relations">
       <Search label="Find a table" value={filter} onChange={setFilter} />
       <div>
+        {problem && <p class="table-note">This list may be out of date. {problem.message}</p>}
         {listed.slice(0, LISTED_MAX).map(({ relation, schema, depth }, i) => (
           <Fragment key={relation.oid}>
             {schema !== listed[i - 1]?.schema && <h3>{oneLine(schema)}</h3>}
@@ -130,9 +131,10 @@ const NEW_TABLE = `create table notes (
 );`;
 
 function AllRelations({ relations }: { relations: Relation[] }) {
-  const sizes = useRows<Size>(SIZES);
+  const sizes = useDefinitions<Size>(SIZES);
   const ways = (
     <>
+      <Button icon="refresh" title="Reload" onClick={() => void reloadCatalog()} />
       <Button icon="upload" onClick={() => navigate('import')}>
         Import a CSV file
       </Button>
@@ -161,6 +163,7 @@ export function SchemaPage() {
   const [, schema, name, ...rest] = useStore(route);
   const [viewer, setViewer] = useState<Viewer>();
   const { relations, problem } = useStore(catalog);
+  useEffect(() => void reloadCatalog(), [schema, name]);
   if (!relations) return problem ? <Failure problem={problem} /> : <Spinner />;
   const chosen = relations.find((relation) => relation.schema === schema && relation.name === name);
   return (

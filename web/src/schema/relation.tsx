@@ -1,7 +1,6 @@
 // One table or view: its figures, and its rows, structure, DDL or history.
 import { useState } from 'preact/hooks';
-import { isTable, KIND_NAMES, type Relation } from '../api/catalog';
-import { useRows } from '../api/hooks';
+import { isTable, KIND_NAMES, type Relation, reloadCatalog, useDefinitions } from '../api/catalog';
 import { openLive } from '../changes/live';
 import { openTab } from '../editor/workspace';
 import { bytes, oneLine, plural } from '../lib/format';
@@ -37,9 +36,13 @@ export function RelationView(props: Props) {
   const relations = useRelations();
   const root = rootOf(relation, relations);
   const [view, setView] = useState<(typeof VIEWS)[number][0]>('rows');
+  const show = (next: typeof view) => {
+    setView(next);
+    void reloadCatalog();
+  };
   const isUsersTable = isTable(relation) && !relation.isSystem;
-  const attributes = useRows<Attribute>(ATTRIBUTES, [relation.oid]);
-  const summary = useRows<Summary>(SUMMARY, [relation.oid]).rows?.[0];
+  const attributes = useDefinitions<Attribute>(ATTRIBUTES, [relation.oid]);
+  const summary = useDefinitions<Summary>(SUMMARY, [relation.oid]).rows?.[0];
   const facts = summary && [
     `${KIND_NAMES[relation.kind]} of ${summary.owner}`,
     summary.rows !== null && `about ${plural(summary.rows, 'row')}`,
@@ -69,7 +72,7 @@ export function RelationView(props: Props) {
             label="View"
             options={isUsersTable ? VIEWS : VIEWS.slice(0, relation.isSystem ? 2 : 3)}
             value={view}
-            onChange={setView}
+            onChange={show}
           />
           {isUsersTable && (
             <Button
@@ -86,20 +89,20 @@ export function RelationView(props: Props) {
           </Button>
         </div>
       </header>
-      <Await data={attributes}>
-        {(list) => (
-          <>
-            {view === 'rows' && <Rows key={JSON.stringify([match, viewer])} {...props} attributes={list} />}
-            {view === 'structure' && <Structure relation={relation} attributes={list} summary={summary} />}
-            {view === 'ddl' && (
-              <div class="page">
-                <Definition objectClass="relation" oid={relation.oid} />
-              </div>
-            )}
-            {view === 'history' && <TableHistory relation={relation} attributes={list} />}
-          </>
-        )}
-      </Await>
+      {view === 'rows' && <Rows key={JSON.stringify([match, viewer])} {...props} attributes={attributes.rows ?? []} />}
+      {view === 'structure' && (
+        <Await data={attributes}>
+          {(list) => <Structure relation={relation} attributes={list} summary={summary} />}
+        </Await>
+      )}
+      {view === 'ddl' && (
+        <div class="page">
+          <Definition objectClass="relation" oid={relation.oid} />
+        </div>
+      )}
+      {view === 'history' && (
+        <Await data={attributes}>{(list) => <TableHistory relation={relation} attributes={list} />}</Await>
+      )}
     </div>
   );
 }

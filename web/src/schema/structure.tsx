@@ -1,6 +1,5 @@
 // The parts of a table or view: columns, partitions, indexes, constraints, triggers and policies.
-import { isTable, type Relation } from '../api/catalog';
-import { useRows } from '../api/hooks';
+import { isTable, type Relation, useDefinitions } from '../api/catalog';
 import { bytes, count, oneLine } from '../lib/format';
 import { Await, Badge, Card } from '../ui/layout';
 import { SqlText } from '../ui/sql_text';
@@ -27,7 +26,7 @@ const PARTITIONS = `
   from pg_inherits join pg_class c on c.oid = inhrelid where inhparent = $1 order by c.relname`;
 
 function Partitions({ oid, partitionKey }: { oid: string; partitionKey: string }) {
-  const partitions = useRows<{ oid: string; bound: string; size: number }>(PARTITIONS, [oid]);
+  const partitions = useDefinitions<{ oid: string; bound: string; size: number }>(PARTITIONS, [oid]);
   const relations = useRelations();
   return (
     <Card title="Partitions" note={<SqlText text={partitionKey} />}>
@@ -58,7 +57,7 @@ const OWN_TRIGGERS = `"table" = $1 or "table" in (select relid::oid from pg_part
   and name in (select tgname from pg_trigger where tgrelid = $1 and tgparentid <> 0)`;
 
 function Parts({ kind, oid, where, note }: { kind: ObjectKind; oid: string; where: string; note?: string }) {
-  const objects = useRows<SchemaObject>(objectsQuery(kind, where), [oid]);
+  const objects = useDefinitions<SchemaObject>(objectsQuery(kind, where), [oid]);
   return (
     <Card title={kind.title} note={note}>
       <Await data={objects}>
@@ -76,8 +75,10 @@ interface Props {
 
 export function Structure({ relation, attributes, summary }: Props) {
   const { oid } = relation;
-  const indexes = useRows<{ name: string; definition: string; size: number; scans: number | null }>(INDEXES, [oid]);
-  const constraints = useRows<{ name: string; definition: string }>(CONSTRAINTS, [oid]);
+  const indexes = useDefinitions<{ name: string; definition: string; size: number; scans: number | null }>(INDEXES, [
+    oid,
+  ]);
+  const constraints = useDefinitions<{ name: string; definition: string }>(CONSTRAINTS, [oid]);
   const described = [
     { title: 'Name', show: ({ name }: { name: string }) => oneLine(name) },
     {

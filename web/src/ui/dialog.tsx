@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useAction } from '../api/hooks';
 import { Task } from '../api/task';
 import { px } from '../lib/format';
-import { Button } from './controls';
+import { Button, Check } from './controls';
 import { Failure } from './layout';
 import { Waiting } from './waiting';
 
@@ -71,6 +71,8 @@ interface FormProps extends ModalProps {
   /** The action cannot be started yet. */
   disabled?: boolean;
   wide?: boolean;
+  /** What to say if the server's answer gets lost. */
+  ifUnanswered?: string;
   /**
    * The dialog closes when this succeeds, and shows the error when it fails. It must send its requests through `task`,
    * which is canceled when the dialog goes away.
@@ -78,25 +80,47 @@ interface FormProps extends ModalProps {
   action: (task: Task) => Promise<unknown>;
 }
 
-export function FormDialog({ verb, isDangerous, disabled, action, children, ...dialog }: FormProps) {
+const UNANSWERED = 'The action may have been carried out.';
+
+/** The fields are disabled while the action runs, since it would not see a change of them. */
+export function FormDialog({ verb, isDangerous, disabled, ifUnanswered, action, children, ...dialog }: FormProps) {
   const { busy, problem, start } = useAction();
   const [task] = useState(() => new Task());
+  const [mayRepeat, setMayRepeat] = useState(false);
+  const focused = useRef<Element | null>(null);
   useLayoutEffect(() => () => task.cancel(), [task]);
-  const submit = (event: Event) => {
+  useLayoutEffect(() => {
+    if (problem && focused.current instanceof HTMLElement) focused.current.focus();
+  }, [problem]);
+  const isBlocked = busy || disabled === true || (problem?.isUnanswered === true && !mayRepeat);
+  const submit = (event: Event & { currentTarget: HTMLElement }) => {
     event.preventDefault();
-    if (!busy && !disabled) start(() => action(task).then(dialog.onClose));
+    if (isBlocked) return;
+    focused.current = document.activeElement;
+    event.currentTarget.focus(); // a disabled field would swallow Escape
+    setMayRepeat(false);
+    start(() => action(task).then(dialog.onClose));
   };
   return (
     <Dialog {...dialog}>
-      <form onSubmit={submit}>
-        <div class="dialog-body">{children}</div>
-        <Failure problem={problem} />
+      <form tabIndex={-1} onSubmit={submit}>
+        <fieldset class="dialog-body" disabled={busy}>
+          {children}
+        </fieldset>
+        <Failure problem={problem}>
+          {problem?.isUnanswered && (
+            <>
+              <p>{ifUnanswered ?? UNANSWERED} Check that before you repeat it.</p>
+              <Check label="Send it again" value={mayRepeat} onChange={setMayRepeat} />
+            </>
+          )}
+        </Failure>
         {busy && (
           <Waiting waiter={{ text: task.mark }} advice="Closing this dialog cancels the action." saysIfRunning />
         )}
         <footer>
           <Button onClick={dialog.onClose}>Close</Button>
-          <Button submits kind={isDangerous ? 'danger' : 'primary'} disabled={busy || disabled}>
+          <Button submits kind={isDangerous ? 'danger' : 'primary'} disabled={isBlocked}>
             {verb}
           </Button>
         </footer>

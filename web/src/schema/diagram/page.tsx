@@ -1,7 +1,6 @@
 // The diagram of foreign keys: of the database, of a schema (#/diagram/SCHEMA) or of a table (#/diagram/SCHEMA/TABLE).
 import { useMemo, useState } from 'preact/hooks';
-import { catalog, isTable, type Relation } from '../../api/catalog';
-import { useRows } from '../../api/hooks';
+import { catalog, isTable, type Relation, useDefinitions } from '../../api/catalog';
 import { count, oneLine, plural } from '../../lib/format';
 import { useStore } from '../../lib/store';
 import { href, navigate, route } from '../../shell/router';
@@ -108,7 +107,7 @@ function Diagram({ tables, keys }: { tables: Relation[]; keys: ForeignKey[] }) {
 
 export function DiagramPage() {
   const { relations, problem } = useStore(catalog);
-  const keys = useRows<ForeignKey>(foreignKeysQuery());
+  const keys = useDefinitions<ForeignKey>(foreignKeysQuery());
   if (!relations) return problem ? <Failure problem={problem} /> : <Spinner />;
   const tables = relations.filter((relation) => isTable(relation) && !relation.isSystem && relation.parent === null);
   if (tables.length === 0) return <Empty icon="diagram" title="This database has no tables yet" />;

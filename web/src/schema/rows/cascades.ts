@@ -9,7 +9,7 @@ import type { Contents } from './read';
 import { anyOfRows, equality, type Row } from './shape';
 import { withParams } from './write';
 
-export interface Reference extends ForeignKey {
+interface RuledKey extends ForeignKey {
   /** The referencing table, as a statement names it. */
   table: string;
   /** As in pg_constraint: no action, restrict, cascade, set null or set default. */
@@ -18,7 +18,15 @@ export interface Reference extends ForeignKey {
   isCountable: boolean;
 }
 
-/** Gives the foreign keys that can reference a row of the table with this OID. */
+/** The foreign keys of one table that do the same. They are counted together, since a row may have several of them. */
+export interface Reference extends Pick<RuledKey, 'from' | 'table' | 'onDelete' | 'isCountable'> {
+  id: string;
+  keys: ForeignKey[];
+  /** The table's cascading keys, if these set values: a row that is deleted is not also changed. */
+  overriding: ForeignKey[];
+}
+
+/** Gives what can reference a row of the table with this OID. */
 export type Graph = (table: string) => Reference[];
 
 export interface Effect {
@@ -46,9 +54,19 @@ function grouped<K, V>(pairs: [K, V][]): (key: K) => V[] {
   return (key) => groups.get(key) ?? [];
 }
 
+function referencesOf(keys: RuledKey[]): Reference[] {
+  const ruleOf = ({ from, onDelete }: Pick<RuledKey, 'from' | 'onDelete'>) => `${from} ${onDelete.replace('r', 'a')}`;
+  const byRule = grouped(keys.map((key) => [ruleOf(key), key]));
+  return keys.flatMap((key) => {
+    const alike = byRule(ruleOf(key));
+    const overriding = 'nd'.includes(key.onDelete) ? byRule(ruleOf({ ...key, onDelete: 'c' })) : [];
+    return alike[0] === key ? { ...key, id: alike.map(({ oid }) => oid).join(), keys: alike, overriding } : [];
+  });
+}
+
 export async function readGraph(signal: AbortSignal): Promise<Graph> {
   const [keys, links] = await Promise.all([
-    select<Reference>(REFERENCES, [], signal),
+    select<RuledKey>(REFERENCES, [], signal),
     select<{ child: string; parent: string }>(INHERITANCE, [], signal),
   ]);
   const keysTo = grouped(keys.map((key) => [key.to, key]));
@@ -56,38 +74,47 @@ export async function readGraph(signal: AbortSignal): Promise<Graph> {
   const children = grouped(links.map(({ child, parent }) => [parent, child]));
   const all = (next: typeof parents, table: string): string[] => next(table).flatMap((t) => [t, ...all(next, t)]);
   // A row of a table may be in one of its partitions, and is also a row of the tables above.
-  return (table) => [...new Set([table, ...all(parents, table), ...all(children, table)])].flatMap(keysTo);
+  return (table) =>
+    referencesOf([...new Set([table, ...all(parents, table), ...all(children, table)])].flatMap(keysTo));
 }
 
-/** Counts the other rows that reference `rows` by `key`. Undefined if the role cannot see them all. */
-export async function countReferencing(contents: Contents, rows: Row[], key: Reference, signal: AbortSignal) {
-  const pairs = key.toColumns.flatMap((name, i) => {
-    const attribute = contents.columns.find((candidate) => candidate.name === name);
-    return attribute ? equality(attribute, `r.${ident(key.fromColumns[i] ?? '')}`) : [];
+/** The conditions under which the row `r` references the row `t`. Undefined if the role may not read the key of `t`. */
+function joinOf({ columns }: Contents, { fromColumns, toColumns }: ForeignKey): string | undefined {
+  const pairs = toColumns.flatMap((name, i) => {
+    const attribute = columns.find((candidate) => candidate.name === name);
+    return attribute ? equality(attribute, `r.${ident(fromColumns[i] ?? '')}`) : [];
   });
-  if (!key.isCountable || pairs.length < key.toColumns.length) return undefined;
+  return pairs.length === toColumns.length ? pairs.join(' and ') : undefined;
+}
+
+/** Counts the other rows that reference `rows`, each once. Undefined if the role cannot see them all. */
+export async function countReferencing(contents: Contents, rows: Row[], reference: Reference, signal: AbortSignal) {
+  const { from, table, keys, overriding, isCountable } = reference;
+  const joins = [...overriding, ...keys].map((key) => joinOf(contents, key));
+  if (!isCountable || !joins.every((join) => join !== undefined)) return undefined;
   const { query, params } = withParams((param) => {
     const isDeleted = anyOfRows(contents, rows, param);
-    const isOwn = key.from === contents.source.relation.oid;
-    const others = isOwn ? `(select * from ${key.table} t where not (${isDeleted}))` : key.table;
-    return `select count(*) from (
-              select from ${others} r
-              where exists (select from ${contents.table} t where ${[isDeleted, ...pairs].join(' and ')})
-              limit ${COUNT_MAX + 1}) referencing`;
+    const others =
+      from === contents.source.relation.oid ? `(select * from ${table} t where not (${isDeleted}))` : table;
+    const tests = joins.map((join) => `exists (select from ${contents.table} t where ${isDeleted} and ${join})`);
+    // A row counts for the first key by which it references one. Unlike OR, these are joins that can use indexes.
+    const parts = tests.map((test, i) => [test, ...tests.slice(0, i).map((earlier) => `not ${earlier}`)].join(' and '));
+    const selects = parts.slice(overriding.length).map((part) => `select 1 from ${others} r where ${part}`);
+    return `select count(*) from (${selects.join(' union all ')} limit ${COUNT_MAX + 1}) referencing`;
   });
   return (await select<{ count: number }>(query, params, signal))[0]?.count;
 }
 
-/** `counts` has what is known of the keys that lead to `table`, by their OIDs. */
+/** `counts` has what is known of the references to `table`, by their ids. */
 export function effectsOf(graph: Graph, table: string, counts: ReadonlyMap<string, number | undefined>): Effect[] {
-  const direct = graph(table).map((key): Effect => ({ key, count: counts.get(key.oid) }));
+  const direct = graph(table).map((key): Effect => ({ key, count: counts.get(key.id) }));
   const effects = direct.filter(({ count }) => count !== 0);
   const followed = new Set<string>();
   // The loop also visits what it appends. Each key is appended once, so a cycle ends.
   for (const { key: through } of effects) {
     for (const key of through.onDelete === 'c' ? graph(through.from) : []) {
-      if (!followed.has(key.oid)) effects.push({ key, through });
-      followed.add(key.oid);
+      if (!followed.has(key.id)) effects.push({ key, through });
+      followed.add(key.id);
     }
   }
   return effects;

@@ -1,20 +1,28 @@
 // The field for the condition that rows must meet, with the values that a link has asked for.
-import { useState } from 'preact/hooks';
 import { oneLine } from '../../lib/format';
 import { href } from '../../shell/router';
 import { Input } from '../../ui/controls';
 import { Icon } from '../../ui/icon';
+import { Badge } from '../../ui/layout';
 import type { RowSource } from './read';
 
-export function Condition({ source, onApply }: { source: RowSource; onApply: (filter: string) => void }) {
+interface Props {
+  source: RowSource;
+  typed: string;
+  /** The condition of the rows that are shown. */
+  applied: string;
+  onType: (typed: string) => void;
+  onApply: () => void;
+}
+
+export function Condition({ source, typed, applied, onType, onApply }: Props) {
   const { relation, match } = source;
-  const [typed, setTyped] = useState('');
   const submit = (event: Event) => {
     event.preventDefault();
-    onApply(typed);
+    onApply();
   };
   return (
-    <form class="where" onSubmit={submit}>
+    <form class="where" onSubmit={submit} onKeyDown={({ key }) => key === 'Escape' && onType(applied)}>
       <code class="sql-keyword">where</code>
       {match.length > 0 && (
         <a class="chip" title="Show all rows" href={href('schema', relation.schema, relation.name)}>
@@ -22,7 +30,8 @@ export function Condition({ source, onApply }: { source: RowSource; onApply: (fi
           <Icon name="close" />
         </a>
       )}
-      <Input label="Condition" placeholder="a condition, then Enter" value={typed} onChange={setTyped} />
+      <Input label="Condition" placeholder="a condition, then Enter" value={typed} onChange={onType} />
+      {typed !== applied && <Badge tone="warn">Not applied: press Enter</Badge>}
     </form>
   );
 }

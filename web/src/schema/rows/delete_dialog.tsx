@@ -40,7 +40,7 @@ function Cascades({ contents, rows, graph }: Deletion & { graph: Graph }) {
   const countAll = async (signal: AbortSignal) => {
     for (const key of graph(oid)) {
       const n = await countReferencing(contents, rows, key, signal).catch(() => undefined);
-      setCounts((known) => new Map(known).set(key.oid, n));
+      setCounts((known) => new Map(known).set(key.id, n));
     }
   };
   useEffect(() => poll(countAll), []);
@@ -58,10 +58,11 @@ function Cascades({ contents, rows, graph }: Deletion & { graph: Graph }) {
         const { key, through } = effect;
         const [tone, verb] = RULES[key.onDelete];
         return (
-          <p key={i} title={key.name}>
+          <p key={i} title={key.keys.map(({ name }) => name).join(', ')}>
             <Badge tone={tone}>{verb}</Badge> {amount(effect)} of <b>{nameOf(key)}</b>{' '}
             <span class="muted">
-              ({oneLine(key.fromColumns.join(', '))}){through && `, through ${nameOf(through)}`}
+              ({oneLine(key.keys.map(({ fromColumns }) => fromColumns.join(', ')).join(' or '))})
+              {through && `, through ${nameOf(through)}`}
             </span>
           </p>
         );
@@ -108,6 +109,7 @@ export function DeleteDialog({
       isDangerous
       title={isOne ? 'Delete this row?' : `Delete ${plural(rows.length, 'row')}?`}
       verb="Delete"
+      ifUnanswered="The rows may have been deleted."
       disabled={hasRun || (!graph && !problem)}
       action={action}
       onClose={onClose}

@@ -1,14 +1,15 @@
 // Exports all rows that meet the page's condition, loaded or not, with their whole values.
 import { useState } from 'preact/hooks';
+import { setLocal } from '../../api/client';
 import { Reply } from '../../api/reply';
 import { queryWithoutSession } from '../../api/sessionless';
 import type { Task } from '../../api/task';
-import { csvParts, download, jsonParts, spreadsheetParts } from '../../grid/export';
+import { csvParts, download, jsonParts, spreadsheetParts, tooManyRows } from '../../grid/export';
 import { range } from '../../grid/selection';
-import { count, plural } from '../../lib/format';
+import { plural } from '../../lib/format';
 import { FormDialog } from '../../ui/dialog';
 import { toast } from '../../ui/toast';
-import { type Contents, prologue } from './read';
+import { type Contents, prologue, readDefinition } from './read';
 import { selectWholeRows } from './select';
 import { baseColumns, readable } from './shape';
 
@@ -22,17 +23,15 @@ const FORMATS = [
   { name: 'JSON', note: 'An object for each row', extension: 'json', parts: jsonParts },
 ];
 
-async function exportRows(contents: Contents, format: typeof CSV, task: Task): Promise<void> {
-  const { columns, source, query } = contents;
-  const statement = selectWholeRows(contents, source.match, { ...query, limit: ROWS_MAX + 1 });
+async function exportRows({ source, query }: Contents, format: typeof CSV, task: Task): Promise<void> {
+  const definition = await readDefinition(source, task);
+  const { columns } = definition;
+  const settings = setLocal('extra_float_digits', '1') + prologue(source.viewer);
+  const statement = selectWholeRows(definition, source.match, { ...query, limit: ROWS_MAX + 1 });
   const reply = new Reply();
-  await queryWithoutSession(task.mark + prologue(source.viewer) + statement, reply, task.signal);
+  await queryWithoutSession(settings + task.mark + statement, reply, task.signal);
   const { result } = reply;
-  if (result.keptCount < result.rowCount) {
-    throw new Error(
-      `The browser can hold only ${count(result.keptCount)} of these rows. Narrow the condition, or use COPY or curl.`,
-    );
-  }
+  if (result.keptCount < result.rowCount) throw new Error(tooManyRows(result.keptCount));
   const cells = (row: number) => result.cells(row).map((cell, i) => readable(columns[i], cell));
   const parts = format.parts({ columns: baseColumns(columns), cells }, range(0, result.rowCount));
   download(`${source.relation.name}.${format.extension}`, parts);
@@ -46,6 +45,7 @@ export function ExportDialog({ contents, onClose }: { contents: Contents; onClos
     <FormDialog
       title="Export rows"
       verb="Export"
+      ifUnanswered="No file was written."
       action={(task) => exportRows(contents, chosen, task)}
       onClose={onClose}
     >

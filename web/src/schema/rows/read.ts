@@ -1,9 +1,9 @@
 // Reads the rows and columns of a relation that a role may see.
 import { isTable, type Relation } from '../../api/catalog';
-import { execute, executeForUser, OWN_MARK } from '../../api/client';
+import { execute, executeForUser, objectsOf, OWN_MARK, setLocal } from '../../api/client';
 import type { Cell } from '../../api/result';
 import { literal, qualified } from '../../lib/sql';
-import type { Attribute } from '../attributes';
+import { type Attribute, ATTRIBUTES } from '../attributes';
 import { type Match, type RowQuery, selectRows } from './select';
 import { type Row, rowOf, type RowShape } from './shape';
 
@@ -14,6 +14,8 @@ export interface Viewer {
 }
 
 interface Access {
+  /** The schema and the name that the relation has now. */
+  names: [string, string];
   /** The names of the columns that the role may not read. */
   hidden: string[];
   /** The policies that apply to the role's SELECT, or null if row-level security does not restrict the role. */
@@ -21,23 +23,30 @@ interface Access {
   /** The names of the columns that foreign keys start from or lead to. */
   linked: string[];
   mayReadSystemColumns: boolean;
+  mayDelete: boolean;
+  /** A rule may forbid RETURNING. */
+  hasRules: boolean;
   /** By INHERITS. A primary key is not unique among those. */
   hasChildren: boolean;
   /** Distributed or a reference table. A ctid means another row in each group. */
   isSharded: boolean;
 }
 
-export interface Contents extends RowShape, Access {
+/** A relation as it is defined now, and as the role may see it. */
+export interface Definition extends RowShape, Access {}
+
+export interface Contents extends Definition {
   rows: Row[];
   /** What the rows were read with. */
   source: RowSource;
   query: RowQuery;
-  isEditable: boolean;
 }
 
 const accessQuery = (oid: string) => `
   select to_json(access) from (
-    select array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
+    select array[(select nspname from pg_namespace where oid = relnamespace), relname] as names,
+           has_table_privilege(c.oid, 'delete') as "mayDelete", relhasrules as "hasRules",
+           array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
                  and not has_column_privilege(attrelid, attnum, 'select') order by attnum) as hidden,
            array(select attname from pg_constraint join pg_attribute on attrelid = c.oid
                  where contype = 'f' and (conrelid = c.oid and attnum = any (conkey)
@@ -51,10 +60,6 @@ const accessQuery = (oid: string) => `
                    where p.oid = coalesce(pg_partition_root(c.oid), c.oid) and o ~ '^(distributed_by|reference)=') as "isSharded"
     from pg_class c where c.oid = ${literal(oid)}) access`;
 
-/** Does what SET LOCAL does. That could not bear the mark, and would be listed among the users' statements. */
-const setLocal = (name: string, value: string): string =>
-  `${OWN_MARK}select pg_catalog.set_config(${literal(name)}, ${literal(value)}, true); `;
-
 /** All of it ends with the request's transaction. The settings come first, so that none can undo the rest. */
 export function prologue(viewer: Viewer | undefined): string {
   const settings: Viewer['settings'] = viewer ? [...viewer.settings, ['role', viewer.role]] : [];
@@ -65,7 +70,6 @@ export function prologue(viewer: Viewer | undefined): string {
 
 export interface RowSource {
   relation: Relation;
-  attributes: Attribute[];
   match: Match;
   viewer: Viewer | undefined;
 }
@@ -73,34 +77,49 @@ export interface RowSource {
 export const isWritable = ({ relation, viewer }: RowSource): boolean =>
   isTable(relation) && !relation.isSystem && !viewer;
 
-function identityOf(source: RowSource, access: Access): RowShape['identity'] {
-  const key = source.attributes.filter(({ isKey }) => isKey);
+function identityOf(source: RowSource, attributes: Attribute[], access: Access): RowShape['identity'] {
+  const key = attributes.filter(({ isKey }) => isKey);
   if (key.length > 0 && !access.hasChildren && !key.some(({ name }) => access.hidden.includes(name))) return 'key';
   return isWritable(source) && access.mayReadSystemColumns && !access.isSharded ? 'ctid' : 'none';
 }
 
-export async function readRows(source: RowSource, query: RowQuery, signal: AbortSignal): Promise<Contents> {
-  const { relation, attributes, match, viewer } = source;
-  const answer = await execute(prologue(viewer) + accessQuery(relation.oid), [], signal);
+/** The requests of one reading. `mark` is in each statement that can wait: pg_stat_activity shows only that one. */
+export interface Reading {
+  signal: AbortSignal;
+  mark: string;
+}
+
+export async function readDefinition(source: RowSource, { signal, mark }: Reading): Promise<Definition> {
+  const { relation, viewer } = source;
+  const [columns, answer] = await Promise.all([
+    execute(mark + OWN_MARK + ATTRIBUTES, [relation.oid], signal),
+    execute(prologue(viewer) + mark + accessQuery(relation.oid), [], signal),
+  ]);
+  const attributes = objectsOf(columns) as Attribute[];
   const access = answer.rows[0]?.[0] as Access | undefined;
+  const table = qualified(relation.schema, relation.name);
   if (!access) throw new Error('This relation has been dropped.');
-  const shape: RowShape = {
-    table: qualified(relation.schema, relation.name),
-    columns: attributes.filter(({ name }) => !access.hidden.includes(name)),
-    identity: identityOf(source, access),
-    linked: access.linked,
-  };
-  const { rows } = await executeForUser(prologue(viewer) + selectRows(shape, match, query), [], signal);
-  const isEditable = isWritable(source) && shape.identity !== 'none';
+  if (qualified(...access.names) !== table) throw new Error('This relation has been renamed.');
   return {
     ...access,
-    ...shape,
-    rows: (rows as Cell[][]).map((cells) => rowOf(shape, cells)),
-    source,
-    query,
-    isEditable,
+    table,
+    columns: attributes.filter(({ name }) => !access.hidden.includes(name)),
+    identity: identityOf(source, attributes, access),
   };
 }
+
+/** It reads the definition too, so that the columns are those of the rows. */
+export async function readRows(source: RowSource, query: RowQuery, reading: Reading): Promise<Contents> {
+  const definition = await readDefinition(source, reading);
+  const statement = prologue(source.viewer) + reading.mark + selectRows(definition, source.match, query);
+  const { rows } = await executeForUser(statement, [], reading.signal);
+  return { ...definition, rows: (rows as Cell[][]).map((cells) => rowOf(definition, cells)), source, query };
+}
+
+const areRowsWritable = ({ source, identity }: Contents) => isWritable(source) && identity !== 'none';
+export const isUpdatable = ({ mayUpdate, isGenerated }: Attribute): boolean => mayUpdate && !isGenerated;
+export const mayEdit = (contents: Contents): boolean => areRowsWritable(contents) && contents.columns.some(isUpdatable);
+export const mayDelete = (contents: Contents): boolean => areRowsWritable(contents) && contents.mayDelete;
 
 export const rowsAt = ({ rows }: Contents, indexes: number[]): Row[] =>
   indexes.map((i) => rows[i]).filter((row) => row !== undefined);

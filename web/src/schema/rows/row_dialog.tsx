@@ -1,7 +1,10 @@
 // The dialog that adds a row, edits a row, or edits one cell at its place in the grid.
 import { useState } from 'preact/hooks';
+import { problemOf } from '../../api/client';
 import type { Cell } from '../../api/result';
 import type { Task } from '../../api/task';
+import { oneLine } from '../../lib/format';
+import { KeptIn, useKept } from '../../lib/kept';
 import { Button } from '../../ui/controls';
 import { type Anchor, FormDialog } from '../../ui/dialog';
 import { toast } from '../../ui/toast';
@@ -9,9 +12,9 @@ import type { Attribute } from '../attributes';
 import type { ForeignKey } from '../foreign_keys';
 import { shortName, useRelations } from '../relations';
 import { LongField } from './long_value';
-import type { Contents } from './read';
+import { type Contents, type Definition, isUpdatable } from './read';
 import { RowPicker } from './row_picker';
-import { isBeginning, readable, type Row, type RowShape } from './shape';
+import { isBeginning, readable, type Row, rowOf, type RowShape, rowSql, shownRow } from './shape';
 import { ValueField } from './value_field';
 import { DEFAULT, type Draft, type Edit, insertRow, MISSED, updateRow } from './write';
 
@@ -19,9 +22,12 @@ interface Props {
   shape: RowShape;
   /** Without it, the dialog adds a row. With `anchor`, it covers the cell of `column` and edits only that. */
   edited?: { contents: Contents; row: Row; column?: number; anchor?: Anchor };
+  /** How the grid shows the table's rows, if it does. */
+  shownAs: Definition | undefined;
   /** Those that start from the table. */
   foreignKeys: ForeignKey[];
-  onChanged: () => void;
+  /** Gets the row as it was stored, if the server can tell that. */
+  onChanged: (saved?: Row) => void;
   onClose: () => void;
 }
 
@@ -34,13 +40,24 @@ interface Field {
   draft: Draft;
 }
 
-export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Props) {
+/** RETURNING would make a write fail if a rule replaces it, or if a policy hides the new row. */
+const canReturn = ({ identity, hasRules, policies }: Definition, isNew: boolean) =>
+  identity !== 'none' && !hasRules && (policies === null || !isNew);
+
+function addedText(shape: RowShape | undefined, row: Row | undefined): string {
+  const cells = shape && row ? shownRow(shape, row) : [];
+  const key = cells.flatMap((cell, i) => (shape?.columns[i]?.isKey ? `${shape.columns[i].name} = ${cell ?? ''}` : []));
+  return key.length > 0 ? `Row added: ${oneLine(key.join(', '), 120)}` : 'Row added';
+}
+
+export function RowDialog({ shape, shownAs, edited, foreignKeys, onChanged, onClose }: Props) {
   const relations = useRelations();
   // These two are by the names of columns.
-  const [loaded, setLoaded] = useState(new Map<string, Cell>());
-  const [drafts, setDrafts] = useState(new Map<string, Draft>());
+  const [loaded, setLoaded] = useKept('loaded', () => new Map<string, Cell>());
+  const [drafts, setDrafts] = useKept('drafts', () => new Map<string, Draft>());
   const [picked, setPicked] = useState<ForeignKey>();
-  const setDraft = (name: string, draft: Draft) => setDrafts((before) => new Map(before).set(name, draft));
+  const setDraft = (name: string, draft: Draft) => setDrafts(drafts.set(name, draft));
+  const isLocked = (a: Attribute) => (edited ? !isUpdatable(a) : a.isGenerated || !a.mayInsert);
 
   const fields = shape.columns.map((attribute, column): Field => {
     const { name } = attribute;
@@ -56,17 +73,23 @@ export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Pr
   const save = async (task: Task) => {
     if (edited && edits.length === 0) return;
     const { query, params } = edited ? updateRow(shape, edited.row, edits) : insertRow(shape, edits);
-    const { tag } = await task.execute(query, params);
-    onChanged();
-    if (!tag.endsWith(' 0')) toast(edited ? 'Row saved' : 'Row added');
+    const returned = shownAs && canReturn(shownAs, !edited) ? shownAs : undefined;
+    const returning = returned ? ` returning ${rowSql(returned).join(', ')}` : '';
+    const { tag, rows } = await task.execute(query + returning, params).catch((error: unknown) => {
+      if (problemOf(error).isUnanswered) onChanged();
+      throw error;
+    });
+    const saved = returned && rows[0] && rowOf(returned, rows[0] as Cell[]);
+    onChanged(saved);
+    if (!tag.endsWith(' 0')) toast(edited ? 'Row saved' : addedText(returned, saved));
     else if (!edited) toast('A trigger or a rule has redirected or skipped the row');
     else throw new Error(`The row has been ${MISSED} it. Close this and open it again.`);
   };
 
-  const pickButtons = ({ name, isGenerated }: Attribute) =>
+  const pickButtons = (attribute: Attribute) =>
     foreignKeys.map((key) => {
       const target = relations.get(key.to);
-      if (!target || isGenerated || !key.fromColumns.includes(name)) return null;
+      if (!target || isLocked(attribute) || !key.fromColumns.includes(attribute.name)) return null;
       const title = `Choose a row of ${shortName(target)}`;
       return <Button key={key.oid} icon="search" title={title} onClick={() => setPicked(key)} />;
     });
@@ -75,12 +98,18 @@ export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Pr
     const { name } = attribute;
     const isFocused = column === edited?.column;
     if (edited && old === undefined) {
-      const onLoad = (whole: Cell) => setLoaded((before) => new Map(before).set(name, whole));
+      const onLoad = (whole: Cell) => setLoaded(loaded.set(name, whole));
       const loadsAtOnce = edited.anchor !== undefined;
       return <LongField key={name} {...edited} {...{ attribute, column, loadsAtOnce, onLoad }} />;
     }
     return (
-      <ValueField key={name} {...{ attribute, initial, isFocused }} value={draft} onChange={(to) => setDraft(name, to)}>
+      <ValueField
+        key={name}
+        {...{ attribute, initial, isFocused }}
+        isLocked={isLocked(attribute)}
+        value={draft}
+        onChange={(to) => setDraft(name, to)}
+      >
         {pickButtons(attribute)}
       </ValueField>
     );
@@ -99,6 +128,7 @@ export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Pr
         isDismissible={edited?.anchor && edits.length === 0 && !picked}
         title={title}
         verb="Save"
+        ifUnanswered="The row may have been saved."
         action={save}
         onClose={onClose}
       >
@@ -106,11 +136,13 @@ export function RowDialog({ shape, edited, foreignKeys, onChanged, onClose }: Pr
         <p class="muted">Enter saves. Shift+Enter begins a new line.</p>
       </FormDialog>
       {picked && (
-        <RowPicker
-          foreignKey={picked}
-          onPick={(values) => picked.fromColumns.forEach((name, i) => setDraft(name, values[i] ?? null))}
-          onClose={() => setPicked(undefined)}
-        />
+        <KeptIn.Provider value={undefined}>
+          <RowPicker
+            foreignKey={picked}
+            onPick={(values) => picked.fromColumns.forEach((name, i) => setDraft(name, values[i] ?? null))}
+            onClose={() => setPicked(undefined)}
+          />
+        </KeptIn.Provider>
       )}
     </>
   );

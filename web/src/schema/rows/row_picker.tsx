@@ -1,20 +1,18 @@
 // Choosing the row that a foreign key is to reference.
 import { useState } from 'preact/hooks';
 import type { Relation } from '../../api/catalog';
-import { select } from '../../api/client';
 import { useLoad, useSettled } from '../../api/hooks';
-import { Grid, type Sort } from '../../grid/grid';
+import { Grid } from '../../grid/grid';
 import type { Selection } from '../../grid/selection';
 import { count, plural } from '../../lib/format';
 import { Button, Search } from '../../ui/controls';
 import { Dialog } from '../../ui/dialog';
 import { Empty, Failure, Spinner } from '../../ui/layout';
-import { type Attribute, ATTRIBUTES } from '../attributes';
 import type { ForeignKey } from '../foreign_keys';
 import { shortName, useRelations } from '../relations';
 import { copyCells } from './copy';
 import { type Contents, readRows } from './read';
-import type { RowQuery } from './select';
+import { type Order, orderOf, type RowQuery, sortOf } from './select';
 import { shownRow } from './shape';
 
 const ROWS_MAX = 200;
@@ -28,8 +26,7 @@ interface Props {
 
 async function readCandidates(relation: Relation | undefined, query: RowQuery, signal: AbortSignal): Promise<Contents> {
   if (!relation) throw new Error('The referenced table has been dropped.');
-  const attributes = await select<Attribute>(ATTRIBUTES, [relation.oid], signal);
-  return readRows({ relation, attributes, match: [], viewer: undefined }, query, signal);
+  return readRows({ relation, match: [], viewer: undefined }, query, { signal, mark: '' });
 }
 
 /** Undefined if one of the values is NULL, or the role may not read it. */
@@ -41,11 +38,11 @@ function keyOf({ columns, rows }: Contents, row: number, { toColumns }: ForeignK
 export function RowPicker({ foreignKey, onPick, onClose }: Props) {
   const relation = useRelations().get(foreignKey.to);
   const [typed, setTyped] = useState('');
-  const [sort, setSort] = useState<Sort>();
+  const [order, setOrder] = useState<Order>();
   const search = useSettled(typed.trim());
   const { value: contents, problem } = useLoad(
-    (signal) => readCandidates(relation, { filter: '', search, sort, limit: ROWS_MAX + 1 }, signal),
-    [search, sort],
+    (signal) => readCandidates(relation, { filter: '', search, order, limit: ROWS_MAX + 1 }, signal),
+    [search, order],
   );
   // A selection holds only for the rows in which it was made.
   const [made, setMade] = useState<{ selection?: Selection; contents?: Contents }>({});
@@ -72,8 +69,8 @@ export function RowPicker({ foreignKey, onPick, onClose }: Props) {
             columns={contents.columns}
             rowCount={Math.min(rowCount, ROWS_MAX)}
             cells={(row) => shownRow(contents, contents.rows[row])}
-            sort={sort}
-            onSort={setSort}
+            sort={sortOf(contents, order)}
+            onSort={(sort) => setOrder(orderOf(contents, sort))}
             selected={[selection, (next) => setMade({ selection: next, contents })]}
             onOpen={({ row }) => pick(keyOf(contents, row, foreignKey))}
             onCopy={(rows, columns) => copyCells(contents, rows, columns)}

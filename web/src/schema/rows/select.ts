@@ -1,17 +1,31 @@
 // The statements that read the rows that the user has asked for.
 import type { Sort } from '../../grid/grid';
 import { ident, literal } from '../../lib/sql';
-import { columnSql, equality, isGeometry, type RowShape, rowSql, textSql } from './shape';
+import { columnSql, equality, isGeometry, outputSql, type RowShape, rowSql } from './shape';
 
 /** Pairs of a column's name and the value that it must have. */
 export type Match = [string, string][];
+
+/** By the name of a column, since another session may add or drop the columns before it. */
+export interface Order {
+  name: string;
+  descending: boolean;
+}
+
+export function sortOf({ columns }: RowShape, order: Order | undefined): Sort | undefined {
+  const column = columns.findIndex(({ name }) => name === order?.name);
+  return order && column >= 0 ? { column, descending: order.descending } : undefined;
+}
+
+export const orderOf = ({ columns }: RowShape, sort: Sort | undefined): Order | undefined =>
+  sort && { name: columns[sort.column]?.name ?? '', descending: sort.descending };
 
 export interface RowQuery {
   /** The user's SQL. */
   filter: string;
   /** A text that some column must contain, in any case. */
   search?: string;
-  sort?: Sort;
+  order?: Order;
   limit: number;
 }
 
@@ -36,7 +50,7 @@ export function conditionsOf(shape: RowShape, match: Match, { filter, search }: 
 
 function select(expressions: string[], shape: RowShape, match: Match, query: RowQuery): string {
   const { table, columns } = shape;
-  const { sort, limit } = query;
+  const sort = sortOf(shape, query.order);
   const conditions = conditionsOf(shape, match, query);
   const sorted = sort && columns[sort.column];
   const order = [
@@ -47,7 +61,7 @@ function select(expressions: string[], shape: RowShape, match: Match, query: Row
     `select ${expressions.join(', ')} from ${table} t`,
     conditions.length === 0 ? '' : `where ${conditions.join(' and ')}`,
     order.length === 0 ? '' : `order by ${order.join(', ')}`,
-    `limit ${limit}`,
+    `limit ${query.limit}`,
   ].join(' ');
 }
 
@@ -56,4 +70,4 @@ export const selectRows = (shape: RowShape, match: Match, query: RowQuery): stri
   select(rowSql(shape), shape, match, query);
 
 export const selectWholeRows = (shape: RowShape, match: Match, query: RowQuery): string =>
-  select(shape.columns.map(textSql), shape, match, query);
+  select(shape.columns.map(outputSql), shape, match, query);

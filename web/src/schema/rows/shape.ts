@@ -19,7 +19,7 @@ export interface RowShape {
 
 export interface Beginning {
   text: string;
-  /** The MD5 of the whole value. It is empty if the row has a key, so that the server need not read the rest. */
+  /** The MD5 of the whole value. If the row has a key, it is that of the length, so that the rest need not be read. */
   digest: string;
 }
 
@@ -38,6 +38,13 @@ export const isBeginning = (value: Value | undefined): value is Beginning =>
 /** Qualified, because ORDER BY would take the bare name for the column that was cast to text. */
 export const columnSql = ({ name }: Attribute): string => `t.${ident(name)}`;
 export const textSql = (attribute: Attribute): string => `(${columnSql(attribute)}::pg_catalog.text collate "C")`;
+/** The text that COPY writes. A cast to text differs for some types: it adds /32 to an inet, and trims a char(n). */
+export function outputSql(attribute: Attribute): string {
+  const column = columnSql(attribute);
+  if (attribute.baseName === 'boolean') return textSql(attribute); // the console writes true and false
+  return `case when pg_catalog.num_nulls(${column}) operator(pg_catalog.=) 0 then pg_catalog.format('%s', ${column}) end`;
+}
+
 export const digestSql = (attribute: Attribute): string => `pg_catalog.md5(${textSql(attribute)})`;
 
 export function equality(attribute: Attribute, value: string): string {
@@ -58,11 +65,13 @@ function previewSql(shape: RowShape, attribute: Attribute): string {
   // A database in SQL_ASCII counts bytes, and would cut within a character. So it sends long values whole.
   const countsBytes = `pg_catalog.getdatabaseencoding() operator(pg_catalog.=) 'SQL_ASCII'`;
   const shown = `case when ${countsBytes} then ${whole} else ${beginning} end`;
-  if (shape.identity === 'key') return shown;
+  const sized = attribute.baseName === 'bytea' ? columnSql(attribute) : whole;
+  const lengthDigest = `pg_catalog.md5(pg_catalog.octet_length(${sized})::pg_catalog.text)`;
+  const digest = shape.identity === 'key' ? lengthDigest : digestSql(attribute);
   const length = `case when ${countsBytes} then pg_catalog.length(pg_catalog.convert_to(${whole}, 'SQL_ASCII'), 'UTF8')
                   else pg_catalog.length(${beginning}) end`;
   return `case when ${length} operator(pg_catalog.>=) ${size}
-          then pg_catalog.concat(${shown}, ${digestSql(attribute)}) else ${whole} end`;
+          then pg_catalog.concat(${shown}, ${digest}) else ${whole} end`;
 }
 
 /** The expressions that `rowOf` makes a row of. */
@@ -77,7 +86,7 @@ export function rowOf(shape: RowShape, cells: Cell[]): Row {
     if (cell === null || cell.length <= SHORT_CHARS_MAX || Array.from(cell).length <= SHORT_CHARS_MAX) return cell;
     const attribute = shape.columns[i];
     if (!attribute || !mayBeCut(shape, attribute)) return cell;
-    const end = cell.length - (shape.identity === 'key' ? 0 : DIGEST_CHARS);
+    const end = cell.length - DIGEST_CHARS;
     return { text: cell.slice(0, end), digest: cell.slice(end) };
   });
 }
@@ -89,26 +98,41 @@ export type ValueSql = (index: number) => string;
 export const received = (value: Value | undefined): Cell =>
   isBeginning(value) ? value.text + value.digest : (value ?? null);
 
-/** Finds a row by its identity. Another row can take over a ctid, so a row that is found by it must still have all its values. */
-export function sameRow(shape: RowShape, value: ValueSql): string {
+/** Is the same for a row in two readings, and tells it from the others as far as its identity does. */
+export const identityText = ({ columns, identity }: RowShape, row: Row): string =>
+  JSON.stringify(identity === 'key' ? row.filter((_, i) => columns[i]?.isKey) : row);
+
+/** Whether a row is found only if it still has the values that were loaded. */
+export type Finding = 'by identity' | 'if unchanged';
+
+/** Another row can take over a ctid, so a row that is found by it must always be unchanged. */
+function sameRow(shape: RowShape, finding: Finding, value: ValueSql): string {
   const { columns, identity } = shape;
   if (identity === 'none') throw new Error('These rows cannot be found again.');
-  const key = columns.flatMap((a, i) => (a.isKey ? equality(a, `${value(i)}::${a.baseType}`) : []));
-  if (identity === 'key') return key.join(' and ');
-  return [
-    ...key,
-    `t.tableoid operator(pg_catalog.=) ${value(columns.length)}::pg_catalog.oid`,
-    `t.ctid operator(pg_catalog.=) ${value(columns.length + 1)}::pg_catalog.tid`,
-    ...columns.map((a, i) => `${previewSql(shape, a)} is not distinct from ${value(i)}`),
-  ].join(' and ');
+  const conditions = columns.flatMap((a, i) => (a.isKey ? equality(a, `${value(i)}::${a.baseType}`) : []));
+  if (identity === 'ctid') {
+    conditions.push(
+      `t.tableoid operator(pg_catalog.=) ${value(columns.length)}::pg_catalog.oid`,
+      `t.ctid operator(pg_catalog.=) ${value(columns.length + 1)}::pg_catalog.tid`,
+    );
+  }
+  if (identity === 'ctid' || finding === 'if unchanged') {
+    conditions.push(...columns.map((a, i) => `${previewSql(shape, a)} is not distinct from ${value(i)}`));
+  }
+  return conditions.join(' and ');
 }
 
 /** Finds any of `rows`. They travel as one JSON text, for which `quote` writes a parameter or a literal. */
-export function anyOfRows(shape: RowShape, rows: Row[], quote: (text: Cell) => string): string {
+export function anyOfRows(
+  shape: RowShape,
+  rows: Row[],
+  quote: (text: Cell) => string,
+  finding: Finding = 'by identity',
+): string {
   const [only] = rows;
-  if (only && rows.length === 1) return sameRow(shape, (i) => `${quote(received(only[i]))}::pg_catalog.text`);
+  if (only && rows.length === 1) return sameRow(shape, finding, (i) => `${quote(received(only[i]))}::pg_catalog.text`);
   const indexes: number[] = [];
-  const condition = sameRow(shape, (i) => `(chosen.cells operator(pg_catalog.->>) ${indexes.push(i) - 1})`);
+  const condition = sameRow(shape, finding, (i) => `(chosen.cells operator(pg_catalog.->>) ${indexes.push(i) - 1})`);
   const json = quote(JSON.stringify(rows.map((row) => indexes.map((i) => received(row[i])))));
   return `exists (select from pg_catalog.jsonb_array_elements(${json}::pg_catalog.jsonb) chosen (cells) where ${condition})`;
 }

@@ -13,6 +13,8 @@ interface Props {
   initial: Draft;
   value: Draft;
   isFocused: boolean;
+  /** The column is generated, or the role may not write it. */
+  isLocked: boolean;
   onChange: (value: Draft) => void;
   /** Buttons beside the input. */
   children?: ComponentChildren;
@@ -47,7 +49,7 @@ function TextInput(props: Props) {
       autofocus={isFocused}
       rows={Math.min(LINES_MAX, Math.max(shown.split('\n', LINES_MAX).length, Math.ceil(shown.length / LINE_CHARS)))}
       spellcheck={false}
-      disabled={attribute.isGenerated}
+      disabled={props.isLocked}
       placeholder={placeholderOf(props)}
       value={shown}
       onInput={({ currentTarget: typed }) =>
@@ -125,8 +127,8 @@ const INPUTS: Record<string, ComponentType<Props>> = {
   'pg_catalog.jsonb': JsonInput,
 };
 
-function inputOf({ isGenerated, labels, baseType }: Attribute): ComponentType<Props> {
-  if (isGenerated) return TextInput;
+function inputOf({ isLocked, attribute: { labels, baseType } }: Props): ComponentType<Props> {
+  if (isLocked) return TextInput;
   return labels ? ChoiceInput : (INPUTS[baseType.replaceAll('"', '')] ?? TextInput);
 }
 
@@ -139,9 +141,16 @@ export function ValueName({ attribute }: { attribute: Attribute }) {
   );
 }
 
+/** After a click on one of a field's buttons, Enter is to save, and not to press that button again. */
+function focusInput({ target, currentTarget }: Event & { currentTarget: HTMLElement }): void {
+  if (target instanceof Element && target.closest('button')) {
+    currentTarget.querySelector<HTMLElement>('textarea, select')?.focus();
+  }
+}
+
 export function ValueField(props: Props) {
   const { attribute, initial, value, onChange } = props;
-  const Input = inputOf(attribute);
+  const Input = inputOf(props);
   // Switching NULL or DEFAULT off brings back what the field held before.
   const previous = useRef<string>(undefined);
   if (typeof value === 'string') previous.current = value;
@@ -157,15 +166,15 @@ export function ValueField(props: Props) {
     </Button>
   );
   return (
-    <div class={`value-field ${value === initial ? '' : 'changed'}`}>
+    <div class={`value-field ${value === initial ? '' : 'changed'}`} onClickCapture={focusInput}>
       <ValueName attribute={attribute} />
       <div class="value-input">
         <Input {...props} />
         {props.children}
       </div>
       <div class="value-states">
-        {attribute.isGenerated ? (
-          <span class="muted">generated</span>
+        {props.isLocked ? (
+          <span class="muted">{attribute.isGenerated ? 'generated' : 'read-only'}</span>
         ) : (
           <>
             {!attribute.notNull && toggle('NULL', null)}

@@ -31,8 +31,8 @@ export function insertRow({ table }: RowShape, edits: Edit[]): Statement {
   const names = edits.map(({ attribute }) => ident(attribute.name));
   return withParams((param) =>
     edits.length === 0
-      ? `insert into ${table} default values`
-      : `insert into ${table} (${names.join(', ')}) values (${edits.map(({ draft }) => param(draft)).join(', ')})`,
+      ? `insert into ${table} as t default values`
+      : `insert into ${table} as t (${names.join(', ')}) values (${edits.map(({ draft }) => param(draft)).join(', ')})`,
   );
 }
 
@@ -48,5 +48,6 @@ export function updateRow(shape: RowShape, row: Row, edits: Edit[]): Statement {
   });
 }
 
+/** Leaves the rows that somebody else has changed. */
 export const deleteRows = (shape: RowShape, rows: Row[]): Statement =>
-  withParams((param) => `delete from ${shape.table} t where ${anyOfRows(shape, rows, param)}`);
+  withParams((param) => `delete from ${shape.table} t where ${anyOfRows(shape, rows, param, 'if unchanged')}`);
