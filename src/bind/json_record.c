@@ -63,24 +63,19 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     return bind_record(b, fields, bind_record_names(b, s->base), n, location, out);
 }
 
-/* The list says what the columns are, so the record to be filled must be a bare NULL::record. */
-static Status check_base(Binder *b, Scope *s, AstNode *node, const AstList *defs)
+/* The list says what the columns are only if the record to be filled is a bare NULL::record. */
+static Status has_no_base(Binder *b, Scope *s, AstNode *node, const AstList *defs, bool *out)
 {
     const Expr *base;
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &base));
-    if (type_is_composite(&base->type)) {
-        return bind_redundant_definitions(b, defs->items[0]->location);
-    }
-    return expr_is_null_const(base)
-               ? ST_OK
-               : bind_unsupported(b, node->location, "filling a record that has no composite type");
+    *out = expr_is_null_const(base);
+    return type_is_composite(&base->type) ? bind_redundant_definitions(b, defs->items[0]->location) : ST_OK;
 }
 
 static Status source_of(Binder *b, Scope *s, const AstFuncCall *call, const AstList *defs, bool populate, Source *out)
 {
     const ValueType json = value_type_of(OID_JSON);
     uint32_t at = populate ? 1 : 0;
-    TRY(populate ? check_base(b, s, call->args.items[0], defs) : ST_OK);
     TRY(bind_expr_at(b, s, call->args.items[at], PLACE_FROM_FUNCTION, &out->json));
     if (!coerce_possible(out->json->type.oid, out->given, COERCE_IMPLICIT)) {
         AstFuncCall whole = *call;
@@ -129,6 +124,11 @@ Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *d
     }
     if (b->notes != NULL) { /* The text of a query has the call as it was written. */
         return bind_require_format(b, "json as rows in a view");
+    }
+    bool is_typed_by_list = true;
+    TRY(populate ? has_no_base(b, s, call->args.items[0], defs, &is_typed_by_list) : ST_OK);
+    if (!is_typed_by_list) {
+        return ST_OK;
     }
     Source src = {.set = kind % 2 != 0, .given = kind < 4 ? OID_JSON : OID_JSONB};
     TRY(source_of(b, s, call, defs, populate, &src));

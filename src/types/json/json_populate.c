@@ -95,6 +95,7 @@ static Status take_array(FnCtx *fx, Str json, const ValueType *t, Arena *heap, v
 {
     Elements e = {.fx = fx, .type = value_type_of(type_element(t->oid))};
     int32_t lower[ARRAY_DIMS_MAX];
+    TRY(record_element_type(fx, t, &e.type));
     Status st = count_dimensions(fx, json, &e.ndim);
     for (int i = 0; i < ARRAY_DIMS_MAX; i++) {
         e.dims[i] = -1;
@@ -118,8 +119,17 @@ static Status not_an_object(FnCtx *fx, Str json)
                    json_first(json) == '[' ? "an array" : "a scalar");
 }
 
-/* One field: the member of its name, or what `base` has there. */
-static Status take_field(FnCtx *fx, Str json, const ValueType *t, const char *name, const RecordField *base,
+static Status unknown_row_type(FnCtx *fx)
+{
+    const Status st = err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "could not determine row type for result of %s", fx->call->fn->name);
+    err_hint(fx->cx->err, "Provide a non-null record argument, or call the function in the FROM clause using a column definition list.");
+    return st;
+}
+
+static Status take_value(FnCtx *fx, Str json, const ValueType *t, const void *base, Arena *heap, void *out, bool *out_null);
+
+/* One field: the member of its name, or what `base` has there. An object patches the record that `base` has. */
+static Status take_field(FnCtx *fx, Str json, const ValueType *t, const char *name, bool is_named, const RecordField *base,
                          StrBuf *out)
 {
     uint64_t value[2] VALUE_ALIGNED;
@@ -129,42 +139,44 @@ static Status take_field(FnCtx *fx, Str json, const ValueType *t, const char *na
     const void *v = base->value;
     Status st = json_member(fx->cx, json, &key, 0, &found);
     if (st == ST_OK && found.p != NULL) {
-        st = json_take_value(fx, found, t, fx->arena, value, &is_null);
+        st = take_value(fx, found, t, is_null ? NULL : v, fx->arena, value, &is_null);
         v = value;
     }
     if (st == ST_OK) {
-        record_put(t, base->name.p != NULL ? name : NULL, is_null ? NULL : v, out);
+        record_put(t, is_named ? name : NULL, is_null ? NULL : v, out);
     }
     return st;
+}
+
+/* The fields of ROW(...) are called f1, f2 and so on. NULL: there is no memory. */
+static const char *own_name(FnCtx *fx, const RecordField *field, uint32_t index)
+{
+    return field->name.p != NULL ? arena_strndup(fx->arena, field->name.p, field->name.len)
+                                 : arena_printf(fx->arena, "f%u", index + 1);
 }
 
 /* Fields of a composite type t, or, if t is none, of the record `base`, which brings them along. */
 static Status take_fields(FnCtx *fx, Str json, const ValueType *t, const void *base, StrBuf *out)
 {
+    const bool is_declared = type_is_composite(t);
     RecordFields declared = {0};
-    RecordWalk w = {0};
-    Status st = type_is_composite(t) ? record_type_fields(fx, t, &declared) : ST_OK;
-    if (st != ST_OK) {
-        return st;
+    RecordWalk w = base != NULL ? record_walk(base) : (RecordWalk){0};
+    if (!is_declared && base == NULL) {
+        return unknown_row_type(fx);
     }
-    if (base != NULL) {
-        w = record_walk(base);
-    }
-    uint32_t n = declared.n > 0 ? declared.n : w.left;
-    if (declared.n == 0 && !w.named) {
-        return err_set(fx->cx->err, ST_DATATYPE_MISMATCH, "could not determine row type for result of %s",
-                       fx->call->fn->name);
-    }
-    record_begin(n, declared.n == 0, out);
-    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+    TRY(is_declared ? record_type_fields(fx, t, &declared) : ST_OK);
+    const uint32_t n = is_declared ? declared.n : w.left;
+    record_begin(n, !is_declared, out);
+    for (uint32_t i = 0; i < n; i++) {
         RecordField field = {.is_null = true};
         (void)record_next(&w, &field);
-        const ValueType type = declared.n > 0 ? declared.types[i] : field.type;
-        const char *name = declared.n > 0 ? declared.names[i] : arena_strndup(fx->arena, field.name.p, field.name.len);
-        field.name = declared.n > 0 ? (Str){NULL, 0} : field.name;
-        st = name == NULL ? ctx_nomem(fx->cx, field.name.len) : take_field(fx, json, &type, name, &field, out);
+        const char *name = is_declared ? declared.names[i] : own_name(fx, &field, i);
+        if (name == NULL) {
+            return ctx_nomem(fx->cx, field.name.len);
+        }
+        TRY(take_field(fx, json, is_declared ? &declared.types[i] : &field.type, name, !is_declared, &field, out));
     }
-    return st;
+    return ST_OK;
 }
 
 static Status take_record(FnCtx *fx, Str json, const ValueType *t, const void *base, Arena *heap, void *out)
@@ -184,7 +196,8 @@ static Status take_record(FnCtx *fx, Str json, const ValueType *t, const void *b
 
 /* ---- any value ---- */
 
-Status json_take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null)
+/* `base`, unless NULL, is the value that this one replaces. */
+static Status take_value(FnCtx *fx, Str json, const ValueType *t, const void *base, Arena *heap, void *out, bool *out_null)
 {
     StrView text;
     char first = json_first(json);
@@ -207,10 +220,15 @@ Status json_take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, voi
                             : err_set(fx->cx->err, ST_INVALID_TEXT_REPRESENTATION, "expected JSON array");
     }
     if (t->oid == OID_RECORD && first != '"') {
-        return take_record(fx, json, t, NULL, heap, out);
+        return take_record(fx, json, t, base, heap, out);
     }
     Status st = json_give(fx, json, true, fx->arena, &text, out_null);
     return st != ST_OK ? st : type_in(fx, t, strview_str(&text), heap, out);
+}
+
+Status json_take_value(FnCtx *fx, Str json, const ValueType *t, Arena *heap, void *out, bool *out_null)
+{
+    return take_value(fx, json, t, NULL, heap, out, out_null);
 }
 
 static Status check_row_type(FnCtx *fx)
@@ -325,9 +343,7 @@ Status json_populate_rows(FnCtx *fx, SrfState *state, const void *const *values)
 Status json_untyped_rows(FnCtx *fx, SrfState *state, const void *const *values)
 {
     (void)state, (void)values;
-    const Status st = err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "could not determine row type for result of %s", fx->call->fn->name);
-    err_hint(fx->cx->err, "Call the function in the FROM clause using a column definition list.");
-    return st;
+    return unknown_row_type(fx);
 }
 KERNEL0(k_untyped, StrView, FAIL_IF(json_untyped_rows(fx, NULL, NULL));)
 
