@@ -2,6 +2,7 @@
  * bind/cte.c: WITH, recursive too (parse_cte.c).
  */
 #include "bind/bind_int.h"
+#include "bind/record_fields.h"
 
 CteEntry *bind_find_cte(Scope *s, const AstRangeVar *rv)
 {
@@ -41,6 +42,7 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
         columns[i].attribute = 0;
         attributes[i] = cte->columns.v[i].id;
         TRY(bind_new_column(b, s, item, columns[i].name, &columns[i].id));
+        record_fields_pass(b, attributes[i], columns[i].id);
         names[i] = (RangeColumn){.name = columns[i].name};
         if (!cte->is_working && !cte->recursive) { /* RowDescription names the origin, as through a subquery */
             names[i].table = cte->columns.v[i].table;
@@ -194,6 +196,7 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
         columns[i] = base.columns[i];
         columns[i].type = e->columns.v[i].type;
         TRY(bind_new_column(b, NULL, NULL, e->columns.v[i].name, &columns[i].id));
+        TRY(i < base.n - e->n_added ? record_fields_unite(b, base.columns[i].id, step.columns[i].id, columns[i].id) : ST_OK);
     }
     TRY(searches(c) ? bind_search_step(b, e, c, &marks, &step) : ST_OK);
     TRY(bind_logical(b, LOGICAL_RECURSIVE, base.root, step.root, &l));

@@ -5,6 +5,7 @@
  * level's grouping (group.c) replaces it by a column.
  */
 #include "bind/json/json.h"
+#include "bind/record_fields.h"
 #include "bind/routine/routine_int.h"
 #include "bind/routine/function_format.h"
 #include "bind/routine/authors.h"
@@ -12,8 +13,9 @@
 #include "bind/routine/written_arguments.h"
 #include "catalog/upgrade/features.h"
 #include "catalog/upgrade/functions.h"
+#include "expr/record_call.h"
 #include "types/json/sql_json.h"
-#include "types/srf.h"
+#include "types/srf_record.h"
 
 /* ---- arguments ---- */
 
@@ -599,6 +601,24 @@ static Status concat_array(Binder *b, const Expr *const *args, uint32_t n, int32
     return bind_call(b, "array_to_string", pair, ARRAY_LEN(pair), location, out);
 }
 
+/* Nodes of format 7 run a function that returns one record as a set. */
+static bool gives_set(const Binder *b, const FnRow *fn)
+{
+    return fn_gives_one_record(fn) ? !record_fields_are_active(b) : fn_gives_rows(fn);
+}
+
+/* Finishes the call of a built-in function, or of one in LANGUAGE internal, that may have several OUT arguments. */
+static Status place_record_call(Binder *b, Scope *s, const Overload *o, const Expr **io)
+{
+    if ((*io)->kind != EXPR_SET || o->result != OID_RECORD || o->fn->all_args == NULL) {
+        return ST_OK;
+    }
+    if (!gives_set(b, o->fn)) {
+        return expr_record_call_as(&b->c.b, EXPR_CALL, io);
+    }
+    return s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_record_set(b, s, *io, io) : ST_OK;
+}
+
 static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Overload *o, const Expr **out)
 {
     const Expr *args[OVERLOAD_ARGS_MAX];
@@ -615,9 +635,9 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     if (call->variadic && is_concat(o->fn)) {
         return concat_array(b, args, n, call->location, out);
     }
-    if (fn_gives_rows(o->fn)) {
-        if (s != NULL && !place_takes_set(s->place) && !(o->fn->flags & FN_RETSET)) {
-            return bind_unsupported(b, call->location, "a function that returns a record here");
+    if (gives_set(b, o->fn)) {
+        if (s != NULL && !place_takes_set(s->place) && fn_gives_one_record(o->fn)) {
+            return feature_require(b->c.view->catalog, FEATURE_RECORD_FIELDS, o->fn->name, b->cx->err);
         }
         if (s != NULL && !place_takes_set(s->place)) {
             return bind_error(b, call->location, ST_FEATURE_NOT_SUPPORTED,
@@ -629,8 +649,7 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     }
     if (user_fn(o->fn) != NULL) {
         TRY(routine_call(b, s, user_fn(o->fn), form, args, call->location, out));
-        const bool in_columns = o->fn->all_args != NULL && o->result == OID_RECORD; /* of LANGUAGE internal */
-        return in_columns && s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_record_set(b, s, *out, out) : ST_OK;
+        return place_record_call(b, s, o, out);
     }
     const BindCatalog *c = b->env->catalog;
     if (o->fn->language == 's' && !(o->fn->flags & FN_RETSET) && registry_kernel(b->c.b.registry, o->fn) == NULL &&
@@ -651,8 +670,7 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
         /* json_populate_record and its set read fields as their base types. */
         return bind_domain(b, *out, &(*out)->type, EXPR_FORM_CAST_IMPLICIT, call->location, out);
     }
-    bool records = (*out)->kind == EXPR_SET && o->result == OID_RECORD && o->fn->all_args != NULL;
-    return records && s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_record_set(b, s, *out, out) : ST_OK;
+    return place_record_call(b, s, o, out);
 }
 
 Status bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out)

@@ -9,6 +9,7 @@
 #include "bind/range/hierarchy.h"
 #include "bind/json/json.h"
 #include "bind/modify/modify_int.h"
+#include "bind/record_fields.h"
 #include "bind/routine/authors.h"
 #include "bind/routine/routine_int.h"
 #include "bind/range/row_security.h"
@@ -21,6 +22,7 @@
 #include "bind/range/version_shape.h"
 #include "bind/xml/xml.h"
 #include "catalog/objects/record_domain.h"
+#include "expr/record_call.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)
@@ -443,6 +445,19 @@ static Status refuse_definitions(Binder *b, const ValueType *first, uint32_t n_c
                                     : "only allowed for functions returning \"record\"");
 }
 
+/* Makes reading the record *io fail unless it has n fields. */
+static Status require_width(Binder *b, uint32_t n, const Expr **io)
+{
+    const ValueType int4 = value_type_of(OID_INT4);
+    const int32_t width = (int32_t)n;
+    const Expr *args[2] = {*io};
+    if (b->notes != NULL || !record_fields_are_active(b)) {
+        return ST_OK;
+    }
+    TRY(expr_const(&b->c.b, &int4, &width, -1, &args[1]));
+    return bind_call(b, "rustdb_record_of_width", args, ARRAY_LEN(args), (*io)->location, io);
+}
+
 /* Records of a built-in function. Reading a field checks its type, and a coercion then applies its modifier and domain. */
 static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, const AstList *defs)
 {
@@ -453,6 +468,7 @@ static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, c
     TRY(bind_check_width(b, defs->count));
     TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
     TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));
+    TRY(require_width(b, defs->count, &rows.record));
     for (uint32_t i = 0; i < defs->count; i++) {
         const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
         LogicalColumn column = {.name = def->name.p};
@@ -493,6 +509,7 @@ static Status member_columns(Binder *b, Scope *s, Functions *f, const AstNodeLis
     }
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &e));
     TRY(coerce_known(&b->c, e, &e));
+    TRY(expr_record_call_as(&b->c.b, EXPR_SET, &e));
     if (bind_is_source(b, e)) {
         return f->r->functions.count > 1 || f->r->ordinality
                    ? bind_unsupported(b, node->location, "reading files WITH ORDINALITY or beside other functions")

@@ -3,6 +3,7 @@
  * computes (parse_agg.c). Windows, which do the same, are in window.c.
  */
 #include "base/work.h"
+#include "bind/record_fields.h"
 #include "bind/record_values.h"
 #include "bind/stored/query_text.h"
 #include "types/json/sql_json.h"
@@ -687,7 +688,7 @@ Status bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targ
     TRY(group_keys(&g, q, targets));
     TRY(record_values_apply(b, s, targets, &g.keys));
     for (uint32_t i = 0; i < g.keys.n; i++) {
-        TRY(record_values_fields(b, g.keys.v[i], &b->owners.v[g.key_columns.v[i].id].fields));
+        TRY(record_fields_of(b, g.keys.v[i], &b->owners.v[g.key_columns.v[i].id].fields));
         if (g.keys.v[i]->facts & (EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW)) {
             bool aggregate = (g.keys.v[i]->facts & EXPR_HAS_AGGREGATE) != 0;
             return bind_error(b, expr_leftmost(g.keys.v[i]), aggregate ? ST_GROUPING_ERROR : ST_WINDOWING_ERROR,

@@ -46,6 +46,7 @@ bind_sources = files(
   'range/transition.c',
   'range/version_shape.c',
   'record.c',
+  'record_fields.c',
   'record_values.c',
   'recursion.c',
   'routine/aggregate.c',

@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "bind/record_fields.h"
 #include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "catalog/index_text.h"
@@ -225,6 +226,7 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
         *c = (LogicalColumn){.type = record->args[i]->type, .name = names[i]};
         TRY(bind_new_column(b, s, NULL, names[i], &c->id));
         b->owners.v[c->id].source = record->args[i];
+        TRY(record_fields_of(b, record->args[i], &b->owners.v[c->id].fields));
         TRY(expr_column(&b->c.b, c->id, &c->type, -1, &fields[i]));
     }
     l->columns = (LogicalColumns){columns, total};
@@ -329,18 +331,8 @@ Status bind_counterpart(void *arg, const ValueType *t, Oid *out_type)
 static Status number_fields(Binder *b, const Expr **io)
 {
     const Expr *row = *io;
-    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, row->nargs + 1u);
-    if (names == NULL) {
-        return ctx_nomem(b->cx, row->nargs * sizeof *names);
-    }
-    for (uint32_t i = 0; i < row->nargs; i++) {
-        char name[16];
-        (void)snprintf(name, sizeof name, "f%u", i + 1);
-        names[i] = arena_strdup(b->c.b.arena, name);
-        if (names[i] == NULL) {
-            return ctx_nomem(b->cx, sizeof name);
-        }
-    }
+    const char *const *names = NULL;
+    TRY(record_fields_number(b, row->nargs, &names));
     return bind_record(b, row->args, names, row->nargs, row->location, io);
 }
 
@@ -350,8 +342,10 @@ Status bind_open_record(Binder *b, const Expr **io)
     *io = bind_record_unguarded(b, *io);
     const Expr *x = *io;
     CatComposite type;
-    if (routine_columns_of(b, x) != NULL) {
-        return routine_open_columns(b, routine_columns_of(b, x), io);
+    const RecordFields *known = NULL;
+    TRY(x->kind != EXPR_ROW ? record_fields_of(b, x, &known) : ST_OK);
+    if (known != NULL) {
+        return routine_open_columns(b, known, io);
     }
     /* (ROW(...)::t).a stays that until it is folded: a view shows it, and grouping looks at all of it. */
     const bool written = x->kind == EXPR_ROW && bind_record_item(b, x) == NULL;
@@ -376,10 +370,14 @@ Status bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *
 {
     const BindCatalog *c = b->env->catalog;
     CatComposite type;
-    const RecordFields *of_routine = routine_columns_of(b, field->args[0]);
-    if (of_routine != NULL) {
-        catalog_quote(str_from(of_routine->names[field->u.number]), out);
+    const RecordFields *known = NULL;
+    TRY(record_fields_of(b, field->args[0], &known));
+    if (known != NULL) {
+        catalog_quote(str_from(known->names[field->u.number]), out);
         return ST_OK;
+    }
+    if (c->composite == NULL || !type_is_composite(&field->args[0]->type)) {
+        return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "a field of this record is not supported in a definition");
     }
     TRY(c->composite(c->arg, b->cx, field->args[0]->type.domain, &type));
     if (stored) {

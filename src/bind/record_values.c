@@ -3,9 +3,7 @@
  */
 #include "bind/record_values.h"
 
-#include "bind/routine/routine_int.h"
 #include "catalog/upgrade/features.h"
-#include "types/srf.h"
 
 typedef struct Level {
     Binder *b;
@@ -48,7 +46,7 @@ static Status call_of(Level *l, const RecordSet *set, const Expr **out)
     const bool is_single = !(fn->flags & FN_RETSET);
     if (is_single && l->gives_many) { /* It runs as a set of one row, so it would end before the other sets. */
         return bind_unsupported(b, set->call->location,
-                                "a function that returns one record beside set-returning functions");
+                                "before format 8, a function that returns one record beside set-returning functions");
     }
     if (is_single && b->c.view != NULL && !feature_is_active(b->c.view->catalog, FEATURE_SELECT_LIST_RECORDS)) {
         return bind_unsupported(b, set->call->location,
@@ -117,27 +115,4 @@ Status record_values_apply(Binder *b, Scope *s, Targets *io_targets, ExprVec *io
         TRY(bind_replace(b, as_value, &l, &io_keys->v[i]));
     }
     return bind_window_replace(b, s, refuse_window_key, &l);
-}
-
-Status record_values_fields(Binder *b, const Expr *e, const RecordFields **out)
-{
-    ValueType types[SRF_COLUMNS_MAX];
-    Str names[SRF_COLUMNS_MAX] = {{0}};
-    BIND_VEC(const char *) texts = {0};
-    *out = routine_columns_of(b, e);
-    const uint32_t n =
-        *out == NULL && e->kind == EXPR_SET ? srf_columns(&e->u.call->call, types, names, SRF_COLUMNS_MAX) : 0;
-    if (n < 2) {
-        return ST_OK;
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        const char *text = arena_strndup(b->c.b.arena, names[i].p, names[i].len);
-        if (text == NULL) {
-            return ctx_nomem(b->cx, names[i].len);
-        }
-        TRY(PUSH(b, &texts, text));
-    }
-    const RecordFields fields = {n, arena_copy(b->c.b.arena, types, n * sizeof *types), texts.v};
-    *out = arena_copy(b->c.b.arena, &fields, sizeof fields);
-    return *out != NULL && fields.types != NULL ? ST_OK : ctx_nomem(b->cx, sizeof fields);
 }

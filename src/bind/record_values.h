@@ -22,10 +22,4 @@ STATUS record_values_choose(Binder *b, Scope *s, bool grouped);
  */
 STATUS record_values_apply(Binder *b, Scope *s, Targets *io_targets, ExprVec *io_keys);
 
-/*
- * Finds the fields of a record-valued expression, as routine_columns_of does, but also for such a built-in call. *out
- * is NULL if they are unknown.
- */
-STATUS record_values_fields(Binder *b, const Expr *e, const RecordFields **out);
-
 #endif

@@ -2,6 +2,7 @@
  * bind/setop.c: UNION, INTERSECT, EXCEPT and VALUES: bringing columns to one type.
  */
 #include "bind/derive/collation.h"
+#include "bind/record_fields.h"
 #include "bind/stored/query_text.h"
 
 Status bind_take_column(Binder *b, const Rows *rows, uint32_t column, const Expr **out)
@@ -270,6 +271,7 @@ Status bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
             (LogicalColumn){.type = expr_common_rep(&l.columns[i].type, &r.columns[i].type), .name = l.columns[i].name};
         type_copy_collation(&columns[i].type, &types[i]);
         TRY(bind_new_column(b, NULL, NULL, columns[i].name, &columns[i].id));
+        TRY(record_fields_unite(b, l.columns[i].id, r.columns[i].id, columns[i].id));
     }
     TRY(bind_logical(b, LOGICAL_SET_OPERATION, l.root, r.root, &op));
     op->columns = (LogicalColumns){columns, l.n};

@@ -2,7 +2,7 @@
  * bind/target.c: select lists: expressions, output names (FigureColname), stars, and the project that computes them.
  */
 #include "bind/json/json.h"
-#include "bind/record_values.h"
+#include "bind/record_fields.h"
 #include "bind/routine/routine_int.h"
 #include "bind/xml/xml.h"
 
@@ -275,7 +275,7 @@ Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out
         columns[i] =
             (LogicalColumn){.type = t->expr->type, .name = t->name, .table = t->table, .attribute = t->attribute};
         TRY(bind_new_column(b, NULL, NULL, t->name, &columns[i].id));
-        TRY(record_values_fields(b, t->expr, &b->owners.v[columns[i].id].fields));
+        TRY(record_fields_of(b, t->expr, &b->owners.v[columns[i].id].fields));
     }
     TRY(sets ? bind_unnest_sets(b, exprs, targets->n, &child) : ST_OK);
     TRY(bind_logical(b, sets ? LOGICAL_SET_PROJECT : LOGICAL_PROJECT, child, NULL, &l));

@@ -281,6 +281,7 @@ static const Expr *worker(const Expr *e)
         bool through =
             e->kind == EXPR_COLLATE || e->kind == EXPR_SESSION || (e->kind == EXPR_CALL && e->u.call->relabel);
         if (e->kind == EXPR_FIELD && e->args[0]->kind == EXPR_ROW && e->u.number < e->args[0]->nargs &&
+            e->type.oid == e->args[0]->args[e->u.number]->type.oid &&
             rep_same(&e->type, &e->args[0]->args[e->u.number]->type)) {
             e = e->args[0]->args[e->u.number];
         } else if (through) {

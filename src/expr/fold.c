@@ -417,6 +417,7 @@ static Status fold_field(const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     const Expr *row = e->args[0];
     bool known = row->kind == EXPR_ROW && e->u.number < row->nargs && !(row->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SET));
+    known = known && row->args[e->u.number]->type.oid == e->type.oid; /* Another branch of a UNION may have typed it. */
     *out = e;
     return known ? expr_rep(b, row->args[e->u.number], &e->type, out) : ST_OK;
 }

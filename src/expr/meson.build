@@ -20,6 +20,7 @@ expr_sources = files(
   'node_syntax.c',
   'pred.c',
   'refute.c',
+  'record_call.c',
   'require.c',
   'resolve.c',
   'slices.c',

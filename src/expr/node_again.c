@@ -4,6 +4,7 @@
  */
 #include "base/try.h"
 #include "expr/expr_int.h"
+#include "expr/record_call.h"
 #include "types/numeric/num_kernels.h"
 
 /* May the kernel chosen for `was` work on values of type `now`? A wider bound may need another one. */
@@ -74,6 +75,7 @@ static Status call_again(const ExprBuilder *b, const Expr *e, const Expr **args,
             TRY(fix_constant(b, args[1 - i], &args[i]));
         }
         TRY(expr_fn_node(b, c->call.fn, c->oper, e->op, args, e->nargs, &e->type, e->location, out));
+        TRY(expr_record_call_as(b, (ExprKind)e->kind, out));
         expr_inherit_database(e, *out);
         return ST_OK;
     }

@@ -9,7 +9,7 @@
 #include "expr/expr_int.h"
 #include "expr/require.h"
 #include "types/array/array.h"
-#include "types/srf.h"
+#include "types/srf_record.h"
 #include "types/user_fn.h"
 
 static unsigned typed_args(const FnCall *call)
@@ -80,7 +80,8 @@ bool expr_resolve_fn_call(const Registry *registry, FnCall *io_call)
     return resolve_function(registry, narrower, io_call);
 }
 
-static bool resolve_set(const Registry *registry, FnCall *io)
+/* `kernel` is NULL unless the call is that of one record, as a value. */
+static bool resolve_set(const Registry *registry, FnKernel *kernel, FnCall *io)
 {
     FnCall found;
     bool usable = io->fn != NULL && fn_gives_rows(io->fn) && has_values(io->result.oid);
@@ -90,6 +91,7 @@ static bool resolve_set(const Registry *registry, FnCall *io)
     if (usable) {
         srf_call(srf_of(registry, io->fn), io->fn, io->args, io->nargs, io->result.oid, &found);
         found.registry = registry;
+        found.kernel = kernel;
     }
     return usable && adopt(&found, io);
 }
@@ -123,12 +125,15 @@ bool expr_resolve_call(const Registry *registry, ExprKind kind, unsigned op, Exp
     FnCall *call = &io_call->call;
     switch (kind) {
     case EXPR_CALL:
+        if (fn_gives_one_record(call->fn)) {
+            return srf_of(registry, call->fn) != NULL && resolve_set(registry, srf_record_kernel, call);
+        }
         return call->fn != NULL ? expr_resolve_fn_call(registry, call) : resolve_conversion(registry, op, io_call);
     case EXPR_DISTINCT:
     case EXPR_NULLIF:
         return call->fn != NULL && oper_by_oid(io_call->oper) != NULL && expr_resolve_fn_call(registry, call);
     case EXPR_ANY_ALL: return call->fn == NULL && resolve_any_all(registry, op != 0, io_call);
-    case EXPR_SET: return resolve_set(registry, call);
+    case EXPR_SET: return resolve_set(registry, NULL, call);
     case EXPR_ARRAY:
     case EXPR_SUBSCRIPT:
     case EXPR_STORE:

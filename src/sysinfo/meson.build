@@ -24,6 +24,7 @@ sysinfo_sources = files(
   'index_property.c',
   'index_upkeep.c',
   'joint_statistics.c',
+  'key_operators.c',
   'large_object.c',
   'keys/manage.c',
   'keys/values.c',

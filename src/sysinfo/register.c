@@ -2,6 +2,7 @@
  * sysinfo/register.c: hands this module's functions to the registry.
  */
 #include "sysinfo/files/directory.h"
+#include "sysinfo/key_operators.h"
 #include "sysinfo/keys/keys.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/registry_batch.h"
@@ -14,6 +15,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_restore_statistics_list,
         &sys_partition_list,
         &sys_not_null_list,
+        &sys_key_operators_list,
         &sys_joint_statistics_list,
         &sys_publication_list,
         &sys_archiver_list,

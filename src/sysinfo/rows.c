@@ -481,13 +481,6 @@ static Status nothing(FnCtx *fx, SrfState *state, const void *const *values)
     return ST_OK;
 }
 
-static Status one_row_of_nulls(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    static const void *const nulls[SRF_COLUMNS_MAX];
-    (void)values;
-    return srf_add(fx, state, nulls);
-}
-
 static const SrfDef srfs[] = {
     {.fn = 2084, .rows = all_settings, .flags = FN_READS_SESSION},
     {.fn = 2022, .rows = all_activity, .flags = FN_READS_SESSION},
@@ -510,6 +503,6 @@ static const SrfDef srfs[] = {
     {.fn = 5052, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_get_shmem_allocations */
     {.fn = 2856, .rows = all_zones, .flags = FN_READS_SESSION},        /* pg_timezone_names */
     {.fn = 3035, .rows = nothing, .flags = FN_READS_SESSION},          /* pg_listening_channels */
-    {.fn = 3317, .rows = one_row_of_nulls, .flags = FN_READS_SESSION}, /* pg_stat_get_wal_receiver */
+    {.fn = 3317, .rows = nothing, .flags = FN_READS_SESSION}, /* pg_stat_get_wal_receiver */
 };
 const SysList sys_rows_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

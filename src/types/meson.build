@@ -65,6 +65,7 @@ types_sources = files(
   'typmod.c',
   'snapshot.c',
   'srf.c',
+  'srf_record.c',
   'table_source.c',
   'uuid.c',
   'vector.c',

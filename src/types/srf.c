@@ -3,6 +3,7 @@
  */
 #include "types/srf.h"
 
+#include "base/try.h"
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
 #include "types/datetime/datetime_fn.h"
@@ -13,6 +14,7 @@
 #include "types/json/sql_json.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
+#include "types/srf_record.h"
 #include "types/srf_rows.h"
 #include "types/user_fn.h"
 
@@ -26,6 +28,7 @@ struct SrfState {
     const FnCall *call;
     Arena *arena;
     bool done;
+    bool is_null_record; /* its one row of NULLs stands for the NULL of a function that returns no set */
     union {
         struct {
             int64_t at, stop, step;
@@ -565,20 +568,22 @@ Status srf_start(FnCtx *fx, const FnCall *call, const SrfDef *def, const void *c
     for (unsigned i = 0; i < call->nargs && call->strict; i++) {
         s->done = s->done || values[i] == NULL;
     }
-    if (s->done && (call->fn->flags & FN_RETSET) == 0) {
-        static const void *const nulls[SRF_COLUMNS_MAX];
-        s->done = false;
-        *out_state = s;
-        return srf_add(fx, s, nulls);
-    }
     if (!s->done) {
-        Status st = def->rows != NULL ? def->rows(fx, s, values) : def->start(fx, s, values);
-        if (st != ST_OK) {
-            return st;
-        }
+        TRY(def->rows != NULL ? def->rows(fx, s, values) : def->start(fx, s, values));
     }
+    s->is_null_record = (call->fn->flags & FN_RETSET) == 0 && (s->done || (def->rows != NULL && s->table.n == 0));
     *out_state = s;
-    return ST_OK;
+    if (!s->is_null_record) {
+        return ST_OK;
+    }
+    static const void *const nulls[SRF_COLUMNS_MAX];
+    s->done = false;
+    return srf_add(fx, s, nulls);
+}
+
+bool srf_is_null_record(const SrfState *s)
+{
+    return s->is_null_record;
 }
 
 Status srf_next(FnCtx *fx, SrfState *s, Vector *const *out, uint32_t capacity, uint32_t *out_n)

@@ -294,6 +294,11 @@ TRIALS = {
            INSERT INTO {0}.report SELECT i, jsonb_build_object('a', i) FROM generate_series(1, 20) i""",
         "SELECT count(key) = 20 FROM (SELECT (jsonb_each(body)).* FROM {0}.report) fields",
         "SELECT (jsonb_each('7')).* FROM {0}.report WHERE id < 0", None),
+    "RECORD_FIELDS": Trial(
+        "CREATE VIEW {0}.identified AS SELECT (pg_identify_object(1247, 23, 0)).name",
+        "SELECT name = 'int4' FROM {0}.identified",
+        """CREATE OR REPLACE VIEW {0}.identified AS SELECT (pg_identify_object(1247, 23, 0)).name
+           WHERE (pg_identify_object(1247, 23, 0)).type = 'type'""", "55000", old_refusal="0A000"),
     "SHARED_DEPENDENCIES": Trial(  # the role cannot be dropped, and has its row once the format is active
         """CREATE ROLE reader_{0}; CREATE TABLE {0}.brochure (id int) {1}; GRANT SELECT ON {0}.brochure TO reader_{0};
            CREATE ROLE gone_{0}; GRANT SELECT ON {0}.brochure TO gone_{0};

@@ -29,11 +29,12 @@ static Status type_may_hold(Binder *b, const ValueType *t, Oid source, bool *io_
     return ST_OK;
 }
 
-/* The expression of an anonymous row often tells the fields that its type does not. */
+/* The expression of an anonymous row often tells the fields that its type does not. A column may mix several kinds. */
 static Status may_hold(Binder *b, const Expr *e, Oid source, bool *io_may)
 {
     TRY(bind_deeper(b));
-    TRY(e->type.oid == OID_RECORD && !type_is_composite(&e->type) ? bind_open_record(b, &e) : ST_OK);
+    TRY(e->type.oid == OID_RECORD && !type_is_composite(&e->type) && e->kind != EXPR_COLUMN ? bind_open_record(b, &e)
+                                                                                            : ST_OK);
     if (e->kind != EXPR_ROW && e->kind != EXPR_ARRAY) {
         return type_may_hold(b, &e->type, source, io_may);
     }

@@ -10,6 +10,7 @@
  */
 #include "bind/modify/modify_int.h"
 #include "bind/json/json.h"
+#include "bind/record_fields.h"
 
 enum { OLD, NEW, VERSIONS };
 static const char *const NAMES[VERSIONS] = {"old", "new"};
@@ -263,6 +264,7 @@ Status modify_returning(Modify *m, RangeItem *row, const AstList *list, Rows *ou
         columns[i] = (LogicalColumn){
             .type = exprs[i]->type, .name = t.v[i].name, .table = t.v[i].table, .attribute = t.v[i].attribute};
         TRY(bind_new_column(b, NULL, NULL, t.v[i].name, &columns[i].id));
+        TRY(record_fields_of(b, exprs[i], &b->owners.v[columns[i].id].fields));
     }
     m->l->columns = (LogicalColumns){columns, t.n};
     m->l->u.modify.returning = (LogicalExprs){exprs, t.n};

@@ -66,6 +66,10 @@ typedef struct ColumnChange {
             IF_FAST(prefix, prefix "ctype", BARE_LOCALE(prefix))                                                       \
     }
 
+/* `sides` says of each operand whether it is the referenced column. */
+#define KEY_OPERATORS(sides)                                                                                           \
+    "CASE WHEN contype = 'f' THEN pg_catalog.rustdb_key_operators(conrelid, oid, " sides ") END"
+
 /* The time of a scan is not recorded, nor the time that maintenance has taken. */
 #define TABLE_STATISTICS(relation)                                                                                     \
     UNKNOWN(16, relation, "last_seq_scan", "seq_scan", "timestamptz"),                                                 \
@@ -126,9 +130,9 @@ static const ColumnChange CHANGES[] = {
     BUILTIN_COLUMNS("pg_collation", "coll", "collprovider", "collowner", "collencoding", "NULL"),
 
     RETYPE(16, "pg_constraint", "coninhcount", "conislocal", "coninhcount::int2"),
-    CONSTANT(18, "pg_constraint", "conenforced", "condeferred", "oid", "conppeqop IS NULL"),
+    CONSTANT(18, "pg_constraint", "conenforced", "condeferred", "oid", "conppeqop IS DISTINCT FROM '{}'"),
     CONSTANT(18, "pg_constraint", "conperiod", "connoinherit", "oid", "contype <> 'x' AND conexclop IS NOT NULL"),
-    RETYPE(18, "pg_constraint", "conppeqop", "conpfeqop", "NULLIF(conppeqop, '{}')"),
+    RETYPE(18, "pg_constraint", "conppeqop", "conpfeqop", KEY_OPERATORS("true, true")),
     RETYPE(18, "pg_constraint", "conexclop", "confdelsetcols", "CASE WHEN contype <> 'f' THEN conexclop END"),
 
     ICU_COLUMNS("pg_database", "dat"),
@@ -241,7 +245,7 @@ static const ColumnChange CHANGES[] = {
            "CASE WHEN (constraint_schema::text, table_name::text, constraint_name::text) IN"
            " (SELECT n.nspname::text, r.relname::text, k.conname::text FROM pg_catalog.pg_constraint k"
            " JOIN pg_catalog.pg_class r ON r.oid = k.conrelid JOIN pg_catalog.pg_namespace n ON n.oid = r.relnamespace"
-           " WHERE k.conppeqop IS NOT NULL) THEN 'NO' ELSE enforced END::varchar(3)"),
+           " WHERE k.conppeqop = '{}') THEN 'NO' ELSE enforced END::varchar(3)"),
 };
 /* clang-format on */
 
@@ -362,6 +366,16 @@ static Status hide_temporal_from_dumps(Binder *b, RangeItem *item)
     return ST_OK;
 }
 
+/* The operators of foreign keys are not stored. A stored conppeqop is the mark of NOT ENFORCED, and stays visible. */
+static Status show_key_operators(Binder *b, RangeItem *item)
+{
+    RangeColumn *columns = item->columns;
+    TRY(bind_value(b, item, KEY_OPERATORS("true, false"), &columns[pg_constraint_conpfeqop].expr));
+    TRY(bind_value(b, item, KEY_OPERATORS("false, false"), &columns[pg_constraint_conffeqop].expr));
+    return bind_value(b, item, "COALESCE(conppeqop, " KEY_OPERATORS("true, true") ")",
+                      &columns[pg_constraint_conppeqop].expr);
+}
+
 Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem *item)
 {
     const unsigned version = item->rel->oid < OID_FIRST_NORMAL ? version_of(b, rv) : 0;
@@ -369,6 +383,9 @@ Status bind_version_shape(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem 
     uint32_t n = item->n_columns;
     if (item->rel->oid == cat_table_defs[CAT_pg_attribute].oid && version < 18 && b->stored == 0 && b->notes == NULL) {
         TRY(hide_virtual_from_dumps(b, item));
+    }
+    if (item->rel->oid == cat_table_defs[CAT_pg_constraint].oid && item->scan != NULL && b->notes == NULL) {
+        TRY(show_key_operators(b, item));
     }
     if (item->rel->oid == cat_table_defs[CAT_pg_constraint].oid && version < 18 && b->stored == 0 && b->notes == NULL) {
         TRY(hide_temporal_from_dumps(b, item));

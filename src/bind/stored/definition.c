@@ -293,16 +293,6 @@ static Status used_objects(Binder *b, const Expr *e, BindDefinition *out)
     return o.status;
 }
 
-static Status field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out)
-{
-    const BindCatalog *c = b->env->catalog;
-    const ValueType *row = &field->args[0]->type;
-    if ((c->composite == NULL || !type_is_composite(row)) && routine_columns_of(b, field->args[0]) == NULL) {
-        return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "a field of a row has no text");
-    }
-    return bind_field_text(b, field, stored, out);
-}
-
 /* The scope of a definition over a table's row; NULL: it is over none. */
 static const Scope *scope_of_table(const Binder *b)
 {
@@ -329,13 +319,13 @@ static Status admit_record(Binder *b, const Expr *e)
 static Status stored_field(void *arg, const Expr *field, StrBuf *out)
 {
     TRY(admit_record(arg, field));
-    TRY(field_text(arg, field, true, out));
+    TRY(bind_field_text(arg, field, true, out));
     return bind_note_field(arg, field);
 }
 
 static Status shown_field(void *arg, const Expr *field, StrBuf *out)
 {
-    return field_text(arg, field, false, out);
+    return bind_field_text(arg, field, false, out);
 }
 
 /* As ROW(a, b) it would lose the names of its fields, and miss the columns that are added. */

@@ -158,11 +158,6 @@ static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_d
 static Status put_field_name(void *arg, const Expr *field, StrBuf *out)
 {
     const Text *t = arg;
-    const BindCatalog *c = t->b->env->catalog;
-    const ValueType *row = &field->args[0]->type;
-    if ((c->composite == NULL || !type_is_composite(row)) && routine_columns_of(t->b, field->args[0]) == NULL) {
-        return bind_unsupported(t->b, field->location, "a field of this record in a view");
-    }
     TRY(bind_note_field(t->b, field));
     return bind_field_text(t->b, field, t->form->stored, out);
 }

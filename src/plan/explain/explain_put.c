@@ -5,6 +5,7 @@
 #include "expr/deparse.h"
 #include "os/thread.h"
 #include "plan/explain/explain_int.h"
+#include "types/srf.h"
 
 /* ---- writing ---- */
 
@@ -125,12 +126,29 @@ static Status window_name(void *arg, const Expr *e, StrBuf *out)
     return ST_OK;
 }
 
-/* Those of a record without a type are numbered, as ROW numbers them. */
+/* Appends the name of an OUT argument of a built-in function. Returns false if `record` is no call of one. */
+static bool put_out_argument(const Expr *record, uint32_t field, StrBuf *out)
+{
+    ValueType types[SRF_COLUMNS_MAX];
+    Str names[SRF_COLUMNS_MAX];
+    const FnRow *fn = record->kind == EXPR_CALL || record->kind == EXPR_SET ? record->u.call->call.fn : NULL;
+    const uint32_t n = fn != NULL && fn_gives_rows(fn) ? srf_columns(&record->u.call->call, types, names, SRF_COLUMNS_MAX) : 0;
+    if (n < 2 || field >= n) {
+        return false;
+    }
+    catalog_quote(names[field], out);
+    return true;
+}
+
+/* Those of other records without a type are numbered, as ROW numbers them. */
 static Status field_name(void *arg, const Expr *e, StrBuf *out)
 {
     const Explain *x = arg;
     const NameHooks *hooks = x->o->facts != NULL ? x->o->facts->names : NULL;
     const ValueType *row = &e->args[0]->type;
+    if (put_out_argument(e->args[0], e->u.number, out)) {
+        return ST_OK;
+    }
     if (hooks == NULL || hooks->record_fields == NULL || !type_is_composite(row)) {
         strbuf_printf(out, "f%u", e->u.number + 1);
         return ST_OK;

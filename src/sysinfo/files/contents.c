@@ -136,9 +136,7 @@ static Status stat_file(FnCtx *fx, SrfState *state, const void *const *values)
     TRY(sys_begin(fx, &r));
     TRY(name_file(&r, strview_str(values[0]), &part));
     if (stat(part.path, &facts) != 0) {
-        return errno == ENOENT && part.may_be_missing
-                   ? srf_add(fx, state, (const void *[]){NULL, NULL, NULL, NULL, NULL, NULL})
-                   : sys_file_error(&r, "stat file", part.shown, errno);
+        return errno == ENOENT && part.may_be_missing ? ST_OK : sys_file_error(&r, "stat file", part.shown, errno);
     }
     const int64_t bytes = facts.st_size, accessed = sys_timestamp_of(facts.st_atime),
                   modified = sys_timestamp_of(facts.st_mtime), changed = sys_timestamp_of(facts.st_ctime);

@@ -579,7 +579,21 @@ static Status are_identical(const FnCtx *fx, const StrView *a, const StrView *b,
 KERNEL2(k_image_eq, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b, &r));)
 KERNEL2(k_image_ne, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b, &r)); r = !r;)
 
-KERNEL_LIST(record_kernel_list, K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
+/* ---- column definition lists ---- */
+
+static Status check_width(FnCtx *fx, const StrView *record, int32_t wanted)
+{
+    const uint32_t n = record_walk(record).left;
+    if (n == (uint32_t)wanted) {
+        return ST_OK;
+    }
+    const Status st = err_set(fx->cx->err, ST_DATATYPE_MISMATCH, "function return row and query-specified return row do not match");
+    err_detail(fx->cx->err, "Returned row contains %u attribute%s, but query expects %d.", n, n == 1 ? "" : "s", wanted);
+    return st;
+}
+KERNEL2(k_of_width, StrView, int32_t, StrView, FAIL_IF(check_width(fx, &a, b)); r = a;)
+
+KERNEL_LIST(record_kernel_list, K("rustdb_record_of_width", k_of_width), K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
             K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp),
             K("record_image_eq", k_image_eq, .since_format = 5),
             K("record_image_ne", k_image_ne, .since_format = 7))
