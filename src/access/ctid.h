@@ -3,6 +3,7 @@
  *
  * A TID names a page of the whole store. A ctid names that page by its ordinal in the table, which never changes. So
  * ctids lie below object_page_count, and ascend in a scan. The low bits are the *offset*: the slot plus one.
+ * A version that has an alias (txn/ctid/watch.h) adds CTID_SLOTS times that number.
  *
  * A *store ctid* has the page's number in the store instead, so it differs between the partitions of a table. SQL never
  * shows one. Statements on shards and projections identify rows by them.
@@ -18,8 +19,10 @@
 
 enum {
     CTID_OFFSET_BITS = 16,
-    CTID_NO_ROW = 2049, /* the offset after those of all slots */
-    CTID_MARK = 16384,  /* clear of 32767 and 65535, with which tools end a range */
+    CTID_SLOTS = 2048,
+    CTID_ALIASES = 6,
+    CTID_NO_ROW = (CTID_ALIASES + 1) * CTID_SLOTS + 1, /* the offset after those of all rows */
+    CTID_MARK = 16384,                                 /* clear of 32767 and 65535, with which tools end a range */
     CTID_PAGE_MARK = 1 << 30,
     CTID_MARKED_PAGES = 1 << 29, /* likewise clear of 2000000000 and 2147483647 */
 };
@@ -46,6 +49,18 @@ static inline PageId store_ctid_page(uint64_t ctid)
 static inline unsigned ctid_offset(uint64_t ctid)
 {
     return (uint16_t)ctid;
+}
+
+/* Returns the slot that the offset of a row names, with or without a mark. */
+static inline unsigned ctid_slot(uint64_t ctid)
+{
+    return (ctid_offset(ctid) - 1) % CTID_SLOTS;
+}
+
+/* Returns the ctid of the version with this alias in the slot that a row's ctid names. */
+static inline uint64_t ctid_with_alias(uint64_t ctid, unsigned alias)
+{
+    return ctid - (ctid_offset(ctid) - 1) % CTID_MARK + alias * CTID_SLOTS + ctid_slot(ctid);
 }
 
 /* Returns whether the ctid's offset lies in the range of marked offsets. */

@@ -70,9 +70,10 @@ enum {
 typedef struct NodeReport {
     NodePhase phase;
     uint32_t flags;
-    DiskDelays delays;  /* from FEATURE_HEALTH */
-    Lsn replayed;       /* a leader's durable LSN; LSN_NONE without an engine */
-    Ts oldest_snapshot; /* of a follower's readers, present and future; TS_NONE on a leader and without an engine */
+    DiskDelays delays;     /* from FEATURE_HEALTH */
+    Lsn replayed;          /* a leader's durable LSN; LSN_NONE without an engine */
+    Ts oldest_snapshot;    /* of a follower's readers, present and future; TS_NONE on a leader and without an engine */
+    uint64_t wanted_watch; /* ctid_watch_wanted of a follower, from FEATURE_WATCHED_CTIDS */
     uint32_t sessions;
     uint32_t processors;
     uint32_t cpu_permille; /* of all its processors, used by the process in the last second */

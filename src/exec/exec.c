@@ -21,6 +21,7 @@
 #include "exec/resting.h"
 #include "exec/switch/meter.h"
 #include "os/thread.h"
+#include "txn/ctid/watch.h"
 #include "types/user_fn.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 512 * 1024 };
@@ -544,6 +545,7 @@ static void take_env(Exec *e, const ExecEnv *env, uint32_t vector_size)
     e->own_env = *env;
     e->own_env.vector_size = vector_size;
     e->n_full_chunks = 0;
+    e->n_ctid_aliases = env->txn != NULL ? ctid_alias_count(env->txn) : 0;
     e->env = &e->own_env;
     e->cx = env->cx;
     e->long_values.cx = env->cx;

@@ -137,6 +137,8 @@ struct Exec {
     struct ForeignPlaces *foreign_places; /* foreign/foreign.h; NULL = none so far */
     ExecPinned *pinned; /* NULL = none */
     struct Exec *first; /* of a second look at a row: the execution that looked first */
+    bool knows_ctid_use, shows_ctids; /* scan/ctids.c; the second is set if the first is */
+    uint32_t n_ctid_aliases;          /* ctid_alias_count when this run began */
     /* Rows from exec_feed that nobody has taken yet; after the last ones fed_all. */
     const Chunk *fed;
     bool fed_all;

@@ -6,6 +6,7 @@ exec_sources = files(
   'foreign/modify.c',
   'foreign/scan.c',
   'scan/bitmap_scan.c',
+  'scan/ctids.c',
   'changes.c',
   'classes.c',
   'coarser_sets.c',

@@ -22,6 +22,7 @@ plan_sources = files(
   'cte_conditions.c',
   'ctid/convert.c',
   'ctid/forms.c',
+  'ctid/shown.c',
   'delta/repeatable.c',
   'delta/shape.c',
   'delta/term.c',

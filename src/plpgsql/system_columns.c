@@ -5,13 +5,14 @@
  * Key idea: they are no fields. A record points to the values of OLD, of NEW, or of a row that is in no table. The
  * values are computed only in an instance whose SQL has named one of them.
  */
+#include "catalog/watched_ctids.h"
 #include "plpgsql/run.h"
 #include "session/trigger/trigger_call.h"
 
 typedef struct PlSystemRows {
     PlSystemRow old_row, new_row, unstored;
     ValueType types[SYSTEM_COLUMN_COUNT];
-    bool are_named;
+    bool are_named, is_ctid_named;
 } PlSystemRows;
 
 static void compute_row(const CatRelation *rel, RowVersion version, PlSystemRow *out_row)
@@ -23,11 +24,13 @@ static void compute_row(const CatRelation *rel, RowVersion version, PlSystemRow 
     }
 }
 
-static void compute_rows(PlRun *run)
+static Status compute_rows(PlRun *run)
 {
     const TriggerCall *trigger = run->call->trigger;
     compute_row(trigger->relation, trigger->old_version, &run->system->old_row);
     compute_row(trigger->relation, trigger->new_version, &run->system->new_row);
+    Session *s = run->s;
+    return run->system->is_ctid_named ? cat_watch_ctids(&s->cx, s->view.catalog, s->txn, trigger->relation) : ST_OK;
 }
 
 static Status make_rows(PlRun *run)
@@ -54,10 +57,7 @@ Status pl_begin_system_columns(PlRun *run)
     }
     pl_variable(run, run->program->trigger[PL_OLD])->system = &run->system->old_row;
     pl_variable(run, run->program->trigger[PL_NEW])->system = &run->system->new_row;
-    if (run->system->are_named) {
-        compute_rows(run);
-    }
-    return ST_OK;
+    return run->system->are_named ? compute_rows(run) : ST_OK;
 }
 
 /*
@@ -83,7 +83,8 @@ Status pl_system_input(PlRun *run, PlVariable *record, const char *name, PlInput
     if (trigger != nullptr && trigger->relation != nullptr) {
         TRY(system_column_admit_in_trigger(trigger->relation, at, &run->s->error));
         run->system->are_named = true;
-        compute_rows(run);
+        run->system->is_ctid_named |= SYSTEM_COLUMNS[at].attribute == ATTRIBUTE_CTID;
+        TRY(compute_rows(run));
     }
     *out_input = (PlInput){.variable = record,
                            .field = PL_SYSTEM - (int32_t)at,

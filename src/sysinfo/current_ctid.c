@@ -2,8 +2,10 @@
  * sysinfo/current_ctid.c: currtid2, by which the updatable cursors of ODBC find a row again after it has changed.
  */
 #include "access/ctid.h"
+#include "catalog/watched_ctids.h"
 #include "storage/object/page_owner.h"
 #include "sysinfo/sysinfo_int.h"
+#include "txn/ctid/watch.h"
 #include "txn/purge/page_tids.h"
 
 static Status check_relation(SysRow *r, const CatRelation *rel)
@@ -20,7 +22,7 @@ static Status check_relation(SysRow *r, const CatRelation *rel)
     return ST_OK;
 }
 
-/* Finds the row, visible or not, that the ctid names. *out_tid is TID_NONE if its place is empty. */
+/* Finds the row, visible or not, in the slot that the ctid names. *out_tid is TID_NONE if no row can lie there. */
 static Status find_row(SysRow *r, const CatRelation *rel, uint64_t ctid, Tid *out_tid)
 {
     StoreObject *table = txn_table_object(rel->table);
@@ -38,22 +40,35 @@ static Status find_row(SysRow *r, const CatRelation *rel, uint64_t ctid, Tid *ou
         return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "tid (%llu, %u) is not valid for relation \"%s\"",
                        (unsigned long long)(ctid >> CTID_OFFSET_BITS), offset, rel->name);
     }
-    *out_tid = TID_NONE;
-    return has_page ? txn_page_tids(r->cx, r->view->txn, rel->table, page, offset - 1, 1, out_tid, &n) : ST_OK;
+    if (!has_page || offset >= CTID_NO_ROW) {
+        *out_tid = TID_NONE;
+        return ST_OK;
+    }
+    *out_tid = tid_make(page, ctid_slot(ctid), 0); /* An empty slot may still be the source of a recent move. */
+    return txn_page_tids(r->cx, r->view->txn, rel->table, page, ctid_slot(ctid), 1, out_tid, &n);
 }
 
 /* Follows the row to the place at which the snapshot sees it. *io_tid becomes TID_NONE if there is none. */
 static Status follow_moves(SysRow *r, const CatRelation *rel, Tid *io_tid)
 {
-    while (!tid_eq(*io_tid, TID_NONE)) {
+    MovedRow row = {.tid = *io_tid};
+    while (!tid_eq(row.tid, TID_NONE)) {
         bool is_visible = false;
+        uint32_t stamp = 0;
+        Tid next = TID_NONE;
         TRY(ctx_poll(r->cx));
-        TRY(txn_visible(r->cx, r->view->txn, rel->table, *io_tid, &is_visible));
-        if (is_visible) {
-            return ST_OK;
+        TRY(txn_fetch_stamped(r->cx, r->view->txn, rel->table, NULL, row.tid, NULL, 0, NULL, &stamp, &is_visible));
+        if (is_visible && (row.stamp == 0 || row.stamp == stamp)) {
+            break;
         }
-        TRY(txn_went_to(r->cx, r->view->txn, rel->table, *io_tid, io_tid));
+        if (!ctid_follow_move(rel->table, &row)) {
+            if (row.stamp == 0) {
+                TRY(txn_went_to(r->cx, r->view->txn, rel->table, row.tid, &next));
+            }
+            row = (MovedRow){.tid = next};
+        }
     }
+    *io_tid = row.tid;
     return ST_OK;
 }
 
@@ -66,12 +81,15 @@ static Status find_current(SysRow *r, const CatRelation *rel, uint64_t ctid)
     TRY(follow_moves(r, rel, &tid));
     if (tid_eq(tid, TID_NONE)) {
         r->value.i64 = (int64_t)ctid;
-    } else if (ctid_has_marked_offset(ctid)) {
-        r->value.i64 = (int64_t)marked_ctid_make(tid_page(tid), tid_slot(tid) + 1);
-    } else {
-        const uint32_t ordinal = object_page_ordinal(txn_table_object(rel->table), tid_page(tid));
-        r->value.i64 = (int64_t)ctid_make(ordinal, tid_slot(tid) + 1);
+        return ST_OK;
     }
+    const uint32_t ordinal = object_page_ordinal(txn_table_object(rel->table), tid_page(tid));
+    uint64_t current = ctid_has_marked_offset(ctid) ? marked_ctid_make(tid_page(tid), tid_slot(tid) + 1)
+                                                    : ctid_make(ordinal, tid_slot(tid) + 1);
+    TRY(cat_watch_ctids(r->cx, r->view->catalog, r->view->txn, rel));
+    TRY(ctid_add_aliases(r->cx, &(CtidReader){.txn = r->view->txn, .shows = true}, rel->table, &rel->shape, &tid, 1,
+                         &current));
+    r->value.i64 = (int64_t)current;
     return ST_OK;
 }
 

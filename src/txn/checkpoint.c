@@ -9,6 +9,7 @@
 #include "base/minmax.h"
 #include "base/try.h"
 #include "storage/wal/kept_log.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 #include "txn/writers.h"
@@ -295,6 +296,7 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
     }
     Status st = dump_running(cx, ts, body, out_needed);
     st = st == ST_OK ? ceiling_checkpoint(cx, ts) : st;
+    st = st == ST_OK ? watches_checkpoint(cx, ts) : st;
     if (st == ST_OK) {
         st = lock_lists(cx, ts);
         if (st == ST_OK) {

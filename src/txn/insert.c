@@ -2,12 +2,14 @@
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
 #include "access/copy/long_copy.h"
+#include "access/heap/fresh_slots.h"
 #include "access/heap/heap_packed.h"
 #include "access/sparse/page_plan.h"
 #include "base/try.h"
 #include "storage/frozen/frozen.h"
 #include "storage/pool/damage.h"
 #include "txn/copy_table.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/objects.h"
 #include "txn/serial/serial.h"
 #include "txn/txn_int.h"
@@ -235,6 +237,7 @@ typedef struct InsertJob {
     uint32_t done;
     Tid *tids;
     Lsn *lsns;        /* NULL = not wanted */
+    bool refills;     /* the page at hand has free slots that have had rows, and they may be taken */
     bool keeps_order; /* no row goes back to a page that the transaction has moved on from */
 } InsertJob;
 
@@ -308,6 +311,9 @@ static bool takes_rows(InsertJob *j, const HeapPage *p, BufFrame *f)
 {
     Txn *t = j->t;
     heap_insert_begin(t->insert, p, versions_reserved(f) + page_plan_held(&j->tb->heap, p), (uint32_t)t->id.v, t->buf);
+    if (!j->refills) {
+        heap_insert_only_fresh_slots(t->insert);
+    }
     fill_builder(j, t->insert);
     return t->insert->n_rows > 0;
 }
@@ -317,6 +323,7 @@ static Status fill_old_page(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, Row
 {
     HeapPage p;
     TRY(heap_open(buf_page(f), j->shape, cx->err, &p));
+    j->refills = p.n_used < p.n_slots && !page_withholds_slots(j->t->ts, buf_page(f));
     if (p.packed != (j->shape == &heap_packed_shape) ||
         (p.n_columns < p.layout->n_columns && !page_lay_out_again(j->t, op, f, j->shape, 0, &p))) {
         return ST_RETRY;
@@ -324,7 +331,8 @@ static Status fill_old_page(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, Row
     if (takes_rows(j, &p, f)) {
         return ST_OK;
     }
-    const unsigned capacity = page_plan_resize(&p, j->t->insert);
+    const bool withholds = !j->refills && p.n_used < p.n_slots; /* It lacks no room, so a new layout is of no use. */
+    const unsigned capacity = withholds ? 0 : page_plan_resize(&p, j->t->insert);
     if (capacity > 0 && page_lay_out_again(j->t, op, f, j->shape, capacity, &p) && takes_rows(j, &p, f)) {
         return ST_OK;
     }
@@ -346,6 +354,8 @@ static Status try_page(Ctx *cx, InsertJob *j, StoreOp *op, HeapPlace *pl, BufFra
     const Status st = log_rows(cx, j, op, f, j->t->insert);
     if (st != ST_OK) {
         j->done = from;
+    } else if (!pl->is_new && j->refills) {
+        page_note_refilled(j->t->ts, buf_page(f), pl->hint);
     }
     return st;
 }

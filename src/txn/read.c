@@ -15,6 +15,7 @@
 #include "storage/frozen/frozen.h"
 #include "storage/object/shrink.h"
 #include "txn/copy_table.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/fetch_run.h"
 #include "txn/rival.h"
 #include "txn/shrink/row_page.h"
@@ -434,6 +435,71 @@ Status txn_object_of(Ctx *cx, Txn *t, Tid tid, ObjId *out_object)
         out_object->v = page_header_const(buf_page(f))->object;
         buf_unfix(f);
     }
+    return st;
+}
+
+/* ---- versions that share a slot ---- */
+
+/* G5: a move first updates the old version, only to make its references borrowed ones. That writes no new version. */
+static Status is_hand_over(Ctx *cx, const HeapPage *p, unsigned slot, const Version *v, bool *out)
+{
+    HeapList it;
+    uint16_t column;
+    uint8_t width;
+    HeapValue before, now = heap_null();
+    TRY(heap_list_begin(&it, v->lists[0].p, v->lists[0].len, cx->err));
+    const Status st = heap_list_next(&it, cx->err, &column, &width, &before);
+    if (st == ST_OK && before.state == HEAP_OVERFLOW && column < p->layout->n_columns) {
+        TRY(read_values(cx, p, slot, &(Version){.exists = true}, &column, 1, &now));
+    }
+    *out = long_value_is_borrowed(&now);
+    return st == ST_END ? ST_OK : st;
+}
+
+static Status visit_slot(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, unsigned slot, uint32_t i, VersionFn fn,
+                         void *arg)
+{
+    const HeapRow row = heap_row(p, slot);
+    Version v;
+    bool is_same_version = false;
+    TRY(resolve(cx, t, versions_head(page_versions(f), slot), t->snapshot, row.deleted, true, &v));
+    if (v.exists && v.n_lists == 1) {
+        TRY(is_hand_over(cx, p, slot, &v, &is_same_version));
+    }
+    return v.exists ? fn(arg, cx, i, v.restamped ? v.stamp : row.stamp, v.changed && !is_same_version) : ST_OK;
+}
+
+static Status try_visit_versions(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n,
+                                 VersionFn fn, void *arg)
+{
+    BufFrame *f;
+    HeapPage p;
+    Status st = row_page_fix(cx, tb, tid_page(tids[0]), LATCH_SHARED, &f);
+    if (st != ST_OK) {
+        return row_page_missed(cx, t, t->snapshot, st);
+    }
+    const ArenaMark mark = arena_mark(cx->arena);
+    st = heap_open(buf_page(f), shape, cx->err, &p);
+    epoch_enter(t->ts->epoch);
+    st = st == ST_OK ? snapshot_valid(cx, t->ts, t->snapshot) : st;
+    for (uint32_t i = 0; st == ST_OK && i < n; i++) {
+        unsigned slot;
+        st = heap_find(&p, tids[i], &slot) ? visit_slot(cx, t, f, &p, slot, i, fn, arg) : ST_OK;
+        arena_rewind(cx->arena, mark);
+    }
+    epoch_leave(t->ts->epoch);
+    buf_unfix(f);
+    return st;
+}
+
+Status visit_versions(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n, VersionFn fn,
+                      void *arg)
+{
+    Status st;
+    ASSERT(t->snapshot != 0 && n > 0);
+    do {
+        st = try_visit_versions(cx, t, tb, shape, tids, n, fn, arg);
+    } while (reads_again(cx, t, &st));
     return st;
 }
 

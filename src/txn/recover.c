@@ -13,6 +13,7 @@
 #include "base/try.h"
 #include "storage/wal/kept_log.h"
 #include "txn/repair/damaged.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 
@@ -875,6 +876,7 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_NOTE, NULL, "TXN_NOTE"},
         {WAL_TXN_CEILING, ceiling_replay, "TXN_CEILING"},
         {WAL_TXN_TABLES, replay_tables, "TXN_TABLES"},
+        {WAL_TXN_WATCH, watch_replay, "TXN_WATCH"},
         {WAL_TXN_SKIPPED, replay_skipped, "TXN_SKIPPED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {

@@ -17,6 +17,7 @@
 #include "storage/object/page_owner.h"
 #include "storage/store_feature.h"
 #include "txn/carry.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/shrink/row_page.h"
 #include "txn/undo/versions_spill.h"
@@ -396,6 +397,9 @@ static Status mark_row(Ctx *cx, RowChange *rc, StoreOp *op, DeleteArg *d, HeapDe
     n.flags = flags;
     chain_add(rc, &n);
     versions_add_delete(t->ts, page_versions(rc->frame));
+    if (d->moved_to.v != 0 && d->moved_to.v != MOVED_TO_OTHER_TABLE) {
+        move_remember(rc->tb, (MovedRow){rc->tid, old_stamp}, (MovedRow){d->moved_to, stamp}, lsn);
+    }
     rc->undo_wal = rollback_delete_bytes();
     return ST_OK;
 }
@@ -478,6 +482,10 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     uint32_t list_len;
     HeapData data;
     uint8_t *body = t->buf + HEAP_DATA_MAX;
+    if (!u->hands_over && UNLIKELY(table_is_watched(rc->tb))) { /* W1: the watch has begun since txn_update asked */
+        u->no_room = true;
+        return lock_latched(cx, rc);
+    }
     HeapFit fit = heap_update_build(&rc->page, rc->slot, u->columns, u->values, u->n, versions_reserved(rc->frame),
                                     (uint32_t)t->id.v, t->buf, &data, &freed);
     if (UNLIKELY(fit != HEAP_FITS) &&
@@ -573,8 +581,8 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     UndoPtr before_chains = 0;
     *out_no_room = false;
     const uint32_t before = heap_before_bytes_max(l, columns, n);
-    if (UPDATE_BODY_BYTES + before >
-        HEAP_DATA_MAX) { /* the old values might not fit a record: a move needs none of them */
+    /* The old values might not fit a record, and a move needs none of them. In a watched table the ctid must change. */
+    if (UPDATE_BODY_BYTES + before > HEAP_DATA_MAX || UNLIKELY(table_is_watched(tb))) {
         TRY(lock_for_change(cx, t, tb, tid, TXN_NO_KEY_UPDATE, seen, out_result, out_tid));
         *out_no_room = *out_result == TXN_ROW_OK;
         return ST_OK;

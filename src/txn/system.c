@@ -5,6 +5,7 @@
 #include "os/vmem.h"
 #include "storage/archive/clock_log.h"
 #include "txn/commit_record.h"
+#include "txn/ctid/watch_int.h"
 #include "txn/freeze/freeze.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
@@ -75,6 +76,9 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, const
 {
     StoreRegistry reg;
     TRY(versions_spill_open(cx, ts));
+    if ((ts->watches = watches_new(ts->budget)) == NULL) {
+        return ctx_nomem(cx, sizeof *ts->watches);
+    }
     memset(&reg, 0, sizeof reg);
     heap_register(&reg);
     btree_register(&reg);
@@ -315,6 +319,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     u64map_done(&ts->deleted_rows);
     u64map_done(&ts->pending_chains);
     VEC_DONE(&ts->stated);
+    watches_free(ts->budget, ts->watches);
     versions_spill_close(ts);
     versioned_pages_done(&ts->versioned, ts->budget);
     budget_done(&ts->versions_budget);

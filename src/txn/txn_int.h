@@ -39,6 +39,7 @@ enum {
     WAL_TXN_NOTE = 59,    /* in a cluster: a record of the layers above (replay/notes.c) */
     WAL_TXN_CEILING = 60, /* among groups: a timestamp above which the next leader begins (shared/count.c) */
     WAL_TXN_TABLES = 61,  /* checkpoint: the tables of a large transaction whose undo stays in older log (losers/) */
+    WAL_TXN_WATCH = 62,   /* a table whose ctids have been shown (ctid/watch_int.h) */
     WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
 enum { COMMIT_BODY_BYTES = 8, COMMIT_HAS_EVENTS = 1 };
@@ -690,6 +691,7 @@ struct TxnSystem {
     _Atomic bool deletes_have_versions;            /* the sweep list is known to be empty */
     VersionedPages versioned;
     LearntGrowth learnt_growth;
+    struct CtidWatches *watches;
 };
 
 struct TxnTable {

@@ -207,6 +207,10 @@ TRIALS = {
         "SELECT health FROM rustdb_health", "42P01"),
     "BACKUP_STATUS": None,  # SQL does not show it
     "CLOCK_RECORDS": None,  # likewise
+    "WATCHED_CTIDS": Trial(
+        "CREATE TABLE {0}.watched (id int, v int); INSERT INTO {0}.watched VALUES (1, 0)",
+        "SELECT count(ctid::text) = 1 FROM {0}.watched",
+        "UPDATE {0}.watched SET v = v + 1 RETURNING ctid", None),
     "VACANCIES": None,  # SQL does not show it. Each pass of the manager would read its table.
     "DUE_JOBS": Trial(
         "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('{0}', '1 seconds', 'SELECT 1')",

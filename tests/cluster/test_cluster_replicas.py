@@ -130,6 +130,18 @@ def a_revoked_token_ends_on_followers() -> None:
     wait_until(lambda: web.query(follower, "select user", token=token).status == 401, "its end")
 
 
+def a_ctid_from_a_follower_stops_matching() -> None:
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    leader.rows("create table edited (id int, v int); insert into edited values (1, 0), (2, 0)")
+    first, second = wait_until(lambda: follower.rows("select ctid from edited order by id"), "the rows")
+    assert leader.rows(f"update edited set v = 1 where ctid = '{first[0]}' returning id") == [("1",)]
+    assert leader.rows(f"select id from edited where ctid = '{first[0]}'") == []
+    leader.kill()
+    assert cluster.leader().rows(f"update edited set v = 1; select id from edited where ctid = '{second[0]}'") == []
+    leader.start()
+    cluster.settle()
+
+
 def subscribers_go_on_after_a_failover() -> None:
     old, followers = cluster.leader(), cluster.followers()
     old.rows("create table item (id serial primary key) with (history = '1 h')")
@@ -170,4 +182,4 @@ def subscribers_go_on_after_a_failover() -> None:
 with Cluster(sys.argv[1], "--set", "cluster_route=local", "--set", "cluster_election_timeout=5s") as cluster:
     tap.run(ddl_never_breaks_a_reader, a_reader_in_the_way_is_ended, a_reader_that_waits_for_replay_yields,
             a_follower_dumps_what_the_leader_does, a_revoked_token_ends_on_followers,
-            subscribers_go_on_after_a_failover)
+            a_ctid_from_a_follower_stops_matching, subscribers_go_on_after_a_failover)

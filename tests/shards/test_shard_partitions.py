@@ -64,6 +64,8 @@ def a_ctid_from_a_parent_names_one_row():
         t.run("""do $$ declare r record; place tid := (select ctid from up); begin
                  for r in select ctid, k from ev where day = 15 and k < 7 loop
                      update ev set v = '+' where ctid = r.ctid and k = r.k;
+                     update ev1 set v = 'stale+' where ctid = r.ctid and k = r.k;
+                     r.ctid := (select ctid from ev where day = 15 and k = r.k);
                      update ev1 set v = v || '+' where ctid = r.ctid and k = r.k;
                  end loop;
                  delete from ev where k = (select k from up where ctid = place);

@@ -59,6 +59,7 @@ wire_scripts = [
   'test_ledger',
   'test_level_0_5',
   'test_ctids',
+  'test_stale_ctids',
   'test_frozen',
   'test_shrinking',
   'test_long_keys',

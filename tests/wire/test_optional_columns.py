@@ -56,9 +56,9 @@ def any_mix_of_nulls_is_compact():
 
 
 def moved_by(run, update):
-    places = "select string_agg(id || ctid::text, ' ') from job"
-    before = set(run(places).split())
-    return len(before - set(run(f"{update}; {places}").split()))
+    """The ctids stay in the statement, since updates would move all rows once one has been shown."""
+    return int(run(f"with changed as ({update} returning id, ctid) "
+                   "select count(*) from changed where (id, ctid) not in (select id, ctid from job)"))
 
 
 def filling_a_null_moves_no_row():
@@ -66,7 +66,8 @@ def filling_a_null_moves_no_row():
         run("create table job (id int, name text, done timestamptz)")
         run(f"insert into job select g, md5(g::text) from generate_series(1, {ROWS}) g")
         assert moved_by(run, "update job set done = now()") == 0
-        assert moved_by(run, "alter table job add seen bool; update job set seen = true") == 0
+        run("alter table job add seen bool")
+        assert moved_by(run, "update job set seen = true") == 0
 
 
 def a_table_learns_how_much_its_rows_grow():

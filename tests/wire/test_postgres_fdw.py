@@ -303,7 +303,9 @@ def a_foreign_partition_keeps_the_ctids_of_its_server():
         for given in f"'{ctid}'", f"'{ctid}'::text::tid":
             row = f"tableoid = {table} and ctid = {given}"
             expect(c, f"select id from p where {row}", number)
+            c.query("begin")
             expect(c, f"update p set s = 'x' where {row} returning id", number)
+            c.query("rollback")
     expect(c, "select id from p where ctid = '(0,1)' order by id", "1", "11")
     expect(c, "select id from p where ctid = any ('{\"(0,2)\"}') order by id", "2", "12")
     expect(c, "select id from p where ctid > (select at from saved where id = 1)", "2")

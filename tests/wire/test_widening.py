@@ -112,10 +112,10 @@ def rows_and_indexes() -> None:
 def old_pages_take_values_that_fit() -> None:
     c = server.connect()
     c.query("create table fit as select 1 a, 1 b; alter table fit alter a type bigint")
-    place = value(c, "select ctid from fit")
-    assert value(c, "update fit set a = -2 returning ctid") == place
-    assert value(c, "insert into fit values (-3) returning ctid").split(",")[0] == place.split(",")[0]
-    assert value(c, "update fit set a = 1e10 where b = 1 returning ctid") != place
+    for change_of_rows, a_in_first_page in (("update fit set a = -2", "-2"), ("insert into fit values (-3)", "-2,-3"),
+                                            ("update fit set a = 1e10 where b = 1", "-3")):
+        c.query(change_of_rows)
+        assert value(c, "select string_agg(a::text, ',') from fit where ctid <= '(0,2)'") == a_in_first_page
     assert value(c, "select sum(a) from fit") == "9999999997"
 
 

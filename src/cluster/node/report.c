@@ -11,6 +11,7 @@
 #include "os/usage.h"
 #include "session/replica/replica.h"
 #include "storage/pool/health.h"
+#include "txn/ctid/watch.h"
 #include "txn/replay/replay.h"
 
 enum {
@@ -63,6 +64,9 @@ static void heed_followers(ClusterNode *node, const RaftStatus *status)
         }
         if (report.oldest_snapshot.v != 0 && (oldest.v == 0 || report.oldest_snapshot.v < oldest.v)) {
             oldest = report.oldest_snapshot;
+        }
+        if (report.wanted_watch != 0) {
+            ctid_watch_request(engine_txns(node->engine), report.wanted_watch);
         }
         furthest = status->at[i].member.voter ? lsn_max(furthest, report.replayed) : furthest;
     }
@@ -167,7 +171,8 @@ static uint32_t own_flags(ClusterNode *node, const RaftState *state, int64_t now
 static bool is_urgent(const NodeReport *a, const NodeReport *b)
 {
     return a->phase != b->phase || a->flags != b->flags || a->format != b->format || a->sessions != b->sessions ||
-           a->replayed.v != b->replayed.v || a->oldest_snapshot.v != b->oldest_snapshot.v;
+           a->replayed.v != b->replayed.v || a->oldest_snapshot.v != b->oldest_snapshot.v ||
+           a->wanted_watch != b->wanted_watch;
 }
 
 void node_report(ClusterNode *node)
@@ -195,6 +200,7 @@ void node_report(ClusterNode *node)
     report->replayed = has_engine ? engine_replayed_lsn(node->engine) : LSN_NONE;
     report->oldest_snapshot =
         report->phase == NODE_FOLLOWING ? txn_oldest_snapshot(engine_txns(node->engine)) : TS_NONE;
+    report->wanted_watch = report->phase == NODE_FOLLOWING ? ctid_watch_wanted(engine_txns(node->engine)) : 0;
     report->sessions = has_engine ? engine_session_count(node->engine) : 0;
     node_tend_departure(node, &status, report);
     (void)snprintf(report->version, sizeof report->version, "%s", RDB_VERSION);

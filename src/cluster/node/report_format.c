@@ -18,6 +18,7 @@ enum {
     AT_DISK_FREE = 48,
     AT_VERSION = 56,
     AT_ZONE = NODE_REPORT_BYTES_MIN,
+    AT_WANTED_WATCH = AT_ZONE + NODE_ZONE_BYTES,
 };
 STATIC_ASSERT(AT_VERSION + NODE_VERSION_BYTES == AT_ZONE, "the version is the last field of fixed size");
 
@@ -61,7 +62,8 @@ size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPOR
     memcpy(out_bytes + AT_VERSION, report->version, NODE_VERSION_BYTES);
     const size_t zone_bytes = report->zone[0] != '\0' ? strlen(report->zone) + 1 : 0;
     memcpy(out_bytes + AT_ZONE, report->zone, zone_bytes);
-    return AT_ZONE + zone_bytes;
+    store_u64(out_bytes + AT_WANTED_WATCH, report->wanted_watch);
+    return report->wanted_watch != 0 ? NODE_REPORT_BYTES : AT_ZONE + zone_bytes;
 }
 
 /* `out_text` is zeroed, and has at least `len` bytes. */
@@ -96,6 +98,7 @@ bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report
                                .format = load_format(bytes + AT_FORMAT),
                                .newest_format = load_format(bytes + AT_NEWEST_FORMAT)};
     load_text(bytes + AT_VERSION, NODE_VERSION_BYTES, out_report->version);
-    load_text(bytes + AT_ZONE, len < NODE_REPORT_BYTES ? len - AT_ZONE : NODE_ZONE_BYTES, out_report->zone);
+    load_text(bytes + AT_ZONE, len < AT_WANTED_WATCH ? len - AT_ZONE : NODE_ZONE_BYTES, out_report->zone);
+    out_report->wanted_watch = len >= NODE_REPORT_BYTES ? load_u64(bytes + AT_WANTED_WATCH) : 0;
     return true;
 }

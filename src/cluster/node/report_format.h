@@ -9,6 +9,7 @@
  *         24     4  sessions                 48     8  disk_free_bytes
  *         28     4  processors               56    16  version
  *                                          72        zone, and a zero; absent if it is empty
+ *                                         136     8  wanted_watch; absent if it is 0
  *
  * The flags have 16 bits, and each of the three delays that follow has 4. A program of format 3 sends zero for both
  * formats. A later version of the program may append fields, which this one ignores.
@@ -18,7 +19,7 @@
 
 #include "cluster/node.h"
 
-enum { NODE_REPORT_BYTES_MIN = 72, NODE_REPORT_BYTES = NODE_REPORT_BYTES_MIN + NODE_ZONE_BYTES };
+enum { NODE_REPORT_BYTES_MIN = 72, NODE_REPORT_BYTES = NODE_REPORT_BYTES_MIN + NODE_ZONE_BYTES + 8 };
 
 /* Encodes the report into `out_bytes`, and returns how many of them are to be sent. */
 size_t node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES]);

@@ -17,6 +17,7 @@
 #include "session/access/restoring.h"
 #include "session/access/safe_path.h"
 #include "session/engine/table_counts.h"
+#include "txn/ctid/watch.h"
 #include "txn/freeze/freeze.h"
 #include "txn/shrink/shrink.h"
 
@@ -232,15 +233,16 @@ static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, c
 /* Indexes lose their dead entries first. Then the pages go that were empty before that. */
 static Status give_back_space(const Maintenance *m, const CatRelation *rel)
 {
-    const Lsn since = wal_end(txn_store(catalog_txns(m->d->v->catalog)));
+    TxnSystem *txns = catalog_txns(m->d->v->catalog);
+    const Lsn since = wal_end(txn_store(txns));
     TRY(maintain_indexes(m->d, rel, m->vacuum));
     if (!cat_is_table(rel) || rel->oid < OID_FIRST_NORMAL || !(m->vacuum || indexes_need_vacuum(rel))) {
         return ST_OK;
     }
-    TRY(txn_shrink_object(m->d->cx, txn_table_object(rel->table), since));
+    TRY(txn_shrink_object(m->d->cx, txns, txn_table_object(rel->table), since));
     for (unsigned i = 0; i < rel->n_indexes; i++) {
         if (rel->indexes[i].tree != NULL) {
-            TRY(txn_shrink_object(m->d->cx, btree_object(rel->indexes[i].tree), since));
+            TRY(txn_shrink_object(m->d->cx, txns, btree_object(rel->indexes[i].tree), since));
         }
     }
     return ST_OK;
@@ -250,7 +252,10 @@ static Status run_steps(const Maintenance *m, const CatRelation *rel, const AstN
 {
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(maintain_elsewhere(m, rel, columns));
-    TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
+    if (m->vacuum && cat_is_table(rel)) {
+        ctid_watch_release(rel->table);
+        TRY(heap_offer_all(m->d->cx, txn_table_object(rel->table)));
+    }
     TRY(give_back_space(m, rel));
     if (m->vacuum) {
         table_counts_vacuumed(m->d->s, rel->oid);

@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "catalog/shard/placement.h"
 #include "exec/long_values/outlet.h"
+#include "exec/scan/ctids.h"
 #include "exec/scan/lookup_ahead.h"
 #include "exec/scan/scan.h"
 #include "plan/scan/late_fetch.h"
@@ -58,8 +59,6 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
     *out = m;
     return ST_OK;
 }
-
-STATIC_ASSERT(CTID_NO_ROW == HEAP_SLOTS_MAX + 1, "no row has this offset");
 
 static void make_ctids(const CatRelation *rel, const Tid *tids, uint32_t n, int64_t *out_ctids)
 {
@@ -126,6 +125,22 @@ void scan_system(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at
             add_group(op, scan->relation, (int64_t *)out->columns[i].data + at, n);
         }
     }
+}
+
+Status scan_name_versions(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, uint32_t n)
+{
+    const ExecPinned *pin = scan_pinned(op, scan);
+    const bool reads_newest = pin != NULL && !pin->stays; /* which has no alias */
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        if (!attribute_is_users_ctid(scan->attributes[i])) {
+            continue;
+        }
+        if (reads_newest) {
+            return ctids_watch(op->exec, scan->relation);
+        }
+        TRY(ctids_name_versions(op->exec, scan->relation, tids, n, (uint64_t *)out->columns[i].data + at));
+    }
+    return ST_OK;
 }
 
 /* ---- one row ---- */
@@ -208,6 +223,7 @@ static inline Status put_row(Op *op, const PhysicalScan *scan, ScanMap *m, Tid t
     }
     if (m->system) {
         scan_system(op, scan, out, row, &tid, &stamp, 1);
+        TRY(scan_name_versions(op, scan, out, row, &tid, 1));
     }
     return ST_OK;
 }

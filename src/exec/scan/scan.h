@@ -31,7 +31,9 @@ enum { CTID_BITS = 16 + PAGE_NO_BITS };
 /* Fills the system columns of rows at.. of the chunk. `stamps` may be NULL when the map does not want them. */
 void scan_system(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids,
                  const uint32_t *stamps, uint32_t n);
-/* The same for one that SQL can name, or ATTRIBUTE_ROW. */
+/* After scan_system: applies ctids_name_versions (ctids.h) to the ctids among them. */
+STATUS scan_name_versions(const Op *op, const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, uint32_t n);
+/* As scan_system, for one column that SQL can name, or ATTRIBUTE_ROW. */
 void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
                         const uint32_t *stamps, uint32_t n);
 

@@ -479,8 +479,9 @@ static Status slice(Op *op, SeqScan *s)
         slice_nulls(s, i, v, n);
     }
     if (s->map.system) {
-        scan_system(op, scan, out, 0, s->tids != NULL ? s->tids + s->at : NULL,
-                    s->stamps == NULL ? NULL : s->stamps + s->at, n);
+        const Tid *tids = s->tids != NULL ? s->tids + s->at : NULL;
+        scan_system(op, scan, out, 0, tids, s->stamps == NULL ? NULL : s->stamps + s->at, n);
+        TRY(scan_name_versions(op, scan, out, 0, tids, n));
     }
     out->count = n;
     out->sel = NULL;

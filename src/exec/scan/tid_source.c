@@ -7,6 +7,7 @@
 #include "base/testing/code_paths.h"
 #include "base/try.h"
 #include "exec/method/source.h"
+#include "exec/scan/ctids.h"
 #include "exec/scan/key_tests.h"
 #include "os/thread.h"
 #include "storage/object/page_owner.h"
@@ -91,13 +92,17 @@ static Status add_ctid(Op *op, const PhysicalScan *scan, uint64_t ctid, TidSet *
     Tid tid = TID_NONE;
     uint32_t n = 0;
     TRY(ctx_poll(e->cx));
-    if (offset > 0 && has_page) {
-        TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, offset - 1, 1, &tid, &n));
+    if (offset > 0 && offset < CTID_NO_ROW && has_page) {
+        TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, ctid_slot(ctid), 1, &tid, &n));
     } else {
         TRY(txn_snapshot_check(e->cx, e->env->txn)); /* a cancelled snapshot may have seen a row there */
     }
     TRY(exec_records_reads(e->env, rel) ? record_absence(op, rel, tid) : ST_OK);
-    return tid_set_add(io_set, &tid, n);
+    uint64_t own = ctid_with_alias(ctid, 0);
+    if (attribute_is_users_ctid(scan->attributes[0])) {
+        TRY(ctids_name_versions(op->exec, rel, &tid, n, &own));
+    }
+    return tid_set_add(io_set, &tid, own == ctid ? n : 0);
 }
 
 static Status collect_ctid(Op *op, const TidSource *source, void *state, TidSet *io_set)

@@ -7,8 +7,10 @@
 #include "catalog/objects/publication.h"
 #include "exec/long_values/computed.h"
 #include "exec/route/route.h"
+#include "exec/scan/ctids.h"
 #include "exec/scan/scan.h"
 #include "exec/shard/placed_rows.h"
+#include "plan/ctid/forms.h"
 #include "txn/deferred.h"
 
 enum { BATCH_ARENA_BYTES = 16 * 1024, ONE_ROW_ARENA_BYTES = 2560 };
@@ -705,9 +707,20 @@ static STATUS lock_and_fire(Batch *b, Tid tid, TxnRowResult *out_result, Tid *ou
     return b->limit == 0 ? batch_violation(b, tid) : ST_OK;
 }
 
+static STATUS watch_returned_ctids(const Batch *b)
+{
+    for (uint32_t k = 0; k < b->plan->system.n; k++) {
+        if (attribute_is_users_ctid(b->plan->system.v[k].attribute)) {
+            return ctids_watch(b->exec, b->writer->rel);
+        }
+    }
+    return ST_OK;
+}
+
 STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid)
 {
     Writer *w = b->writer;
+    TRY(watch_returned_ctids(b)); /* so that the new version has a ctid of its own */
     if (UNLIKELY(b->fires_before)) {
         TRY(lock_and_fire(b, tid, out_result, out_tid));
         if (*out_result != TXN_ROW_OK || b->skipped) {
@@ -780,6 +793,7 @@ void batch_note_done(Batch *b, uint32_t i, Tid tid)
 STATUS batch_return(Batch *b, Chunk *out)
 {
     uint32_t n = b->n_done;
+    TRY(watch_returned_ctids(b)); /* The rows may lie in new pages. */
     TRY(op_exprs_eval_slice(&b->returning, b->row, b->done, &n));
     for (uint32_t i = 0; i < out->ncolumns; i++) {
         vec_ref(&out->columns[i], b->returning.values[i]);

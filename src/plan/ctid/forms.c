@@ -11,8 +11,6 @@
 #include "base/guard.h"
 #include "plan/shard/route.h"
 
-enum { OID_TID_ARRAY = 1010 };
-
 typedef struct Forms {
     Cutter c; /* for its functions on trees */
     const LogicalStatement *statement;
@@ -32,14 +30,9 @@ static bool is_member(const CatRelation *rel)
     return rel->n_parents > 0 || rel->n_children > 0;
 }
 
-static bool holds_tids(Oid type)
-{
-    return type == OID_TID || type == OID_TID_ARRAY;
-}
-
 static bool may_hold_ctid(Oid type)
 {
-    return holds_tids(type) || type == OID_TEXT || type == OID_TEXT_ARRAY;
+    return type_holds_tids(type) || type == OID_TEXT || type == OID_TEXT_ARRAY;
 }
 
 static uint32_t find_attribute(const Logical *scan, int16_t attribute)
@@ -192,10 +185,10 @@ static bool passes_operand(const Expr *e, uint32_t i)
     case EXPR_AGGREGATE:
     case EXPR_WINDOW:
         return !(e->u.aggregate->fn->flags & FN_USER) && i < e->u.aggregate->nargs &&
-               (holds_tids(e->type.oid) || e->kind == EXPR_WINDOW || e->u.aggregate->nargs == 1);
+               (type_holds_tids(e->type.oid) || e->kind == EXPR_WINDOW || e->u.aggregate->nargs == 1);
     case EXPR_SET:
     case EXPR_CALL:
-        return e->u.call->call.fn == NULL || (!(e->u.call->call.fn->flags & FN_USER) && holds_tids(e->type.oid));
+        return e->u.call->call.fn == NULL || (!(e->u.call->call.fn->flags & FN_USER) && type_holds_tids(e->type.oid));
     default: return e->kind != EXPR_SUBLINK;
     }
 }
@@ -365,13 +358,14 @@ static Status check_operands(Forms *f, const Expr **io)
                           ctid_is_compared_by(e);
     Exprs args = {0};
     for (uint32_t i = 0; e->nargs > 1 && i < e->nargs; i++) {
-        const bool counts = compares ? holds_tids(e->args[i]->type.oid) : f->checks_mixtures && passes_operand(e, i);
+        const bool counts =
+            compares ? type_holds_tids(e->args[i]->type.oid) : f->checks_mixtures && passes_operand(e, i);
         own = counts && !(own != NULL && own_origin_of(f, own) != NULL) && origin_of(f, e->args[i]) != NULL ? e->args[i]
                                                                                                             : own;
     }
     for (uint32_t i = 0; own != NULL && i < e->nargs; i++) {
         const Expr *like = own, *arg = e->args[i];
-        const bool counts = compares ? holds_tids(arg->type.oid) : passes_operand(e, i);
+        const bool counts = compares ? type_holds_tids(arg->type.oid) : passes_operand(e, i);
         TRY(counts && arg != own ? convert_pair(f, CTID_CHECK, &like, &arg) : ST_OK);
         TRY(ADD(&f->c, &args, arg));
     }

@@ -17,10 +17,24 @@
 /* The attribute number by which a scan asks for the marked form. */
 enum { ATTRIBUTE_MARKED_CTID = ATTRIBUTE_ACTION - 1 };
 
+enum { OID_TID_ARRAY = 1010 };
+
+/* Returns whether the type is tid or its array. */
+static inline bool type_holds_tids(Oid type)
+{
+    return type == OID_TID || type == OID_TID_ARRAY;
+}
+
 /* Returns whether the attribute number stands for a ctid of any form, including the marked one. */
 static inline bool attribute_is_any_ctid(int16_t attribute)
 {
     return attribute_is_ctid(attribute) || attribute == ATTRIBUTE_MARKED_CTID;
+}
+
+/* Returns whether the attribute number stands for a ctid that SQL can show: a plain or a marked one. */
+static inline bool attribute_is_users_ctid(int16_t attribute)
+{
+    return attribute == ATTRIBUTE_CTID || attribute == ATTRIBUTE_MARKED_CTID;
 }
 
 /*

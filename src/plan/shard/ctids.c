@@ -11,6 +11,7 @@
  * (ctid_flow.c).
  */
 #include "base/minmax.h"
+#include "plan/ctid/forms.h"
 #include "plan/shard/cutter.h"
 #include "plan/shard/row_identity.h"
 #include "types/agg/agg.h"
@@ -18,8 +19,7 @@
 
 static bool holds_tids(const ValueType *type)
 {
-    enum { OID_TID_ARRAY = 1010 };
-    return type->oid == OID_TID || type->oid == OID_TID_ARRAY;
+    return type_holds_tids(type->oid);
 }
 
 static bool any_holds_tids(const LogicalColumns *columns)

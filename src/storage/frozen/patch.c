@@ -102,6 +102,11 @@ bool page_may_be_patched(Store *s, PageId id)
     return ((e.patched | e.unsurveyed) & page_bit(id)) != 0;
 }
 
+Lsn page_patched_at(Store *s, PageId id)
+{
+    return frozen_get(s, extent_of(id)).patched_at;
+}
+
 /* ---- giving patches to a row group ---- */
 
 static Status log_patch_bytes(Ctx *cx, StoreOp *op, StoreObject *o, uint32_t extent, uint32_t len)

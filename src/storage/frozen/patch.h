@@ -26,6 +26,11 @@ typedef Status PatchSizeFn(Ctx *cx, const GroupReader *group, uint32_t *out_byte
 STATUS page_provide_patch(Ctx *cx, StoreObject *o, PageId id, PatchSizeFn *size);
 /* Returns whether the page has a changed patch, or one that has not been read yet. The answer is only a hint. */
 bool page_may_be_patched(Store *s, PageId id);
+/*
+ * Returns when this store last changed a patch of the page's extent, or LSN_NONE. A page that has been rebuilt has the
+ * LSN of its row group, whatever its patch says.
+ */
+Lsn page_patched_at(Store *s, PageId id);
 
 typedef struct Patch {
     uint32_t len; /* 0: the row group has none */

@@ -25,7 +25,8 @@ typedef struct Visit {
 /* Q1. It also corrects the page's class, or asks for another visit. */
 static bool may_free(Ctx *cx, const Visit *v, uint32_t ordinal, BufFrame *f)
 {
-    const unsigned space_class = page_header_const(f->page)->type == PAGE_TABLE ? v->rule->space_class(f->page) : 0;
+    const unsigned space_class =
+        page_header_const(f->page)->type == PAGE_TABLE ? v->rule->space_class(v->rule->arg, f->page) : 0;
     if (space_class != SPACE_CLASS_EMPTY) {
         object_note_freed(cx, v->object, ordinal, space_class);
         return false;

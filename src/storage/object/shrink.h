@@ -51,7 +51,8 @@ STATUS object_fix_page(Ctx *cx, StoreObject *o, PageId id, LatchMode mode, BufFr
 typedef struct ShrinkRule {
     Lsn cold;     /* a page that has changed beyond this position stays */
     bool at_once; /* otherwise an extent stays if one of its pages was taken since the last visit */
-    unsigned (*space_class)(const uint8_t *page); /* of a table page: SPACE_CLASS_EMPTY exactly if it has no row */
+    unsigned (*space_class)(void *arg, const uint8_t *page); /* of a table page: SPACE_CLASS_EMPTY if it may be freed */
+    void *arg;
 } ShrinkRule;
 
 /*

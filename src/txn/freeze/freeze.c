@@ -39,6 +39,7 @@ typedef struct Freezer {
 typedef struct Pass {
     FreezeRule rule;
     Shrinker *shrinker; /* has its ticks during a long pass too; NULL outside the thread */
+    TxnSystem *ts;      /* with `shrinker` */
 } Pass;
 
 /* ---- tables ---- */
@@ -53,7 +54,7 @@ static Status freeze_object(void *arg, Ctx *cx, StoreObject *o)
         bool has_worked = false;
         TRY(freeze_extent(cx, o, start, &pass->rule, &has_worked));
         if (has_worked && pass->shrinker != NULL) {
-            TRY(shrinker_tick(cx, object_store(o), pass->shrinker));
+            TRY(shrinker_tick(cx, pass->ts, pass->shrinker));
         }
         TRY(has_worked ? ctx_poll(cx) : ST_OK);
     }
@@ -127,7 +128,7 @@ static bool may_freeze(TxnSystem *ts)
 static Status run_pass(Ctx *cx, TxnSystem *ts, FreezeRule rule, Shrinker *shrinker)
 {
     return store_each_freezable(cx, ts->store, rule.everything ? 1 : TABLE_EXTENTS_MIN, freeze_object,
-                                &(Pass){rule, shrinker});
+                                &(Pass){rule, shrinker, ts});
 }
 
 void txn_freeze_for_tests(TxnSystem *ts)
@@ -169,7 +170,7 @@ static void tick(TxnSystem *ts, Freezer *fr, bool freezes)
     err_clear(&err);
     ctx_init(&cx, &err, ts->budget, NULL);
     cx.intr = &fr->intr;
-    const Status st = freezes ? freeze_cold(&cx, ts, fr) : shrinker_tick(&cx, ts->store, &fr->shrinker);
+    const Status st = freezes ? freeze_cold(&cx, ts, fr) : shrinker_tick(&cx, ts, &fr->shrinker);
     if (st != ST_OK && st != ST_CRASH_SHUTDOWN && st != ST_ADMIN_SHUTDOWN &&
         (fr->said_us == 0 || os_monotonic_us() - fr->said_us >= SAY_EVERY_US)) {
         fr->said_us = os_monotonic_us();

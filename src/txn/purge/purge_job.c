@@ -7,6 +7,7 @@
 #include "txn/purge/purge.h"
 
 #include "base/minmax.h"
+#include "txn/ctid/watch_int.h"
 
 enum {
     IDLE_TURNS =
@@ -108,6 +109,11 @@ void purge_main(void *arg)
     mutex_lock(&ts->job_mutex);
     while (!ts->stop) {
         (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, turns * ts->config.purge_every_us);
+        if (ts->replayer != NULL) {
+            mutex_unlock(&ts->job_mutex);
+            watches_grant_requests(&job.cx, ts);
+            mutex_lock(&ts->job_mutex);
+        }
         const uint64_t ended_before = ended, left_before = job.left;
         ended = count_ended(ts);
         idle += turns;

@@ -4,6 +4,7 @@
  * The functions of recovery build each record's undo, as if its transaction were a loser. What is added here is what recovery can
  * do without: commits become visible one by one, and the lists that grow with the log are cut back at each checkpoint.
  */
+#include "txn/ctid/watch_int.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 
@@ -85,6 +86,7 @@ static void end_checkpoint(TxnSystem *ts, Lsn begin)
     }
     r->checkpoint_begin = LSN_NONE;
     places_expire(ts, begin);
+    watches_forget_ended(ts, os_wall_us());
     replay_close_tables(r); /* some may have been dropped */
 }
 

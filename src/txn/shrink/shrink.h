@@ -18,7 +18,7 @@ typedef struct Shrinker {
  * Releases, if a tick is due, the pages of tables and indexes that have been empty for SHRINK_DELAY_TICKS ticks. The
  * delay lets a busy queue table reuse its pages first.
  */
-STATUS shrinker_tick(Ctx *cx, Store *s, Shrinker *io_shrinker);
+STATUS shrinker_tick(Ctx *cx, TxnSystem *ts, Shrinker *io_shrinker);
 
 /* Releases now the empty pages of all objects that shrinker_tick would release later. */
 STATUS txn_shrink_all(Ctx *cx, TxnSystem *ts);
@@ -27,6 +27,6 @@ STATUS txn_shrink_all(Ctx *cx, TxnSystem *ts);
  * Releases the pages of a table or index that have been empty since the LSN `since`. The caller keeps the object from
  * being dropped.
  */
-STATUS txn_shrink_object(Ctx *cx, StoreObject *o, Lsn since);
+STATUS txn_shrink_object(Ctx *cx, TxnSystem *ts, StoreObject *o, Lsn since);
 
 #endif

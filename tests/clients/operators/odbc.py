@@ -3,9 +3,8 @@ import contextlib
 import ctypes
 import glob
 import os
-import re
 
-from sessions import MANUAL, connect, sql_of_manual, value
+from sessions import connect, value
 
 odbc = ctypes.CDLL("libodbc.so.2")
 Handle, Length = ctypes.c_void_p, ctypes.c_long
@@ -107,15 +106,12 @@ def change_rows(admin, kind, options, autocommit):
     print(label, admin.execute("select id, left(name, 12) from member where id < 8 or id > 299 order by 1").fetchall())
 
 
-def contend(admin, kind, options, autocommit, has_version):
+def contend(admin, kind, options, autocommit):
     """Returns the name that stays when a cursor changes a row that another session has changed since the fetch."""
     admin.execute("truncate member cascade; insert into member select i, 'name ' || i from generate_series(1, 300) i")
     connection = open_connection("UpdatableCursors=1;" + options)
     call("SQLSetConnectAttr", CONNECTION, connection, ATTR_AUTOCOMMIT, autocommit, 0)
-    c = Cursor(connection, kind, b"id, name, version" if has_version else b"id, name")
-    version, length = ctypes.c_int(), Length()
-    if has_version:
-        c.call("SQLBindCol", 3, C_LONG, ctypes.byref(version), 4, ctypes.byref(length))
+    c = Cursor(connection, kind, b"id, name")
     c.fetch(2)
     for name in b"once", b"twice":
         assert c.set_position(UPDATE, 2, name) == c.fetch(2) == (2, name.decode(), len(name))
@@ -128,13 +124,10 @@ def contend(admin, kind, options, autocommit, has_version):
     return value(admin, "select name from member where id = 9")
 
 
-def the_remedies_of_the_manual_keep_the_first_update(admin):
-    repeatable = re.search(r"`(ConnSettings=.*?)`", MANUAL.read_text(encoding="utf-8"))[1]
+def a_cursor_notices_another_update(admin):
     for kind in CURSORS:
-        print(kind, "with repeatable read keeps the", contend(admin, kind, repeatable, 0, False))
-    admin.execute(sql_of_manual("Updatable cursors of psqlODBC"))
-    for kind in CURSORS:
-        print(kind, "with a version column keeps the", contend(admin, kind, "", 1, True))
+        for options, autocommit in ("", 1), ("ConnSettings=SET default_transaction_isolation TO 'repeatable read'", 0):
+            print(kind, options, "keeps the", contend(admin, kind, options, autocommit))
 
 
 with connect() as session:
@@ -152,4 +145,4 @@ with connect() as session:
         for more in "", "UseDeclareFetch=1;Fetch=20":
             for commits in 1, 0:
                 change_rows(session, cursor_kind, more, commits)
-    the_remedies_of_the_manual_keep_the_first_update(session)
+    a_cursor_notices_another_update(session)

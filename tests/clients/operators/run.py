@@ -24,7 +24,7 @@ DIFFERENCES: dict[str, list[str]] = {
     "activity": [],
     "nagios": ["^txn_wraparound: 0 OK"],  # it names no database, because every age is 0
     "playbook": [],
-    "odbc": ["of two concurrent updates"],  # an update in place keeps the ctid, by which the driver tells a change
+    "odbc": [],
 }
 
 

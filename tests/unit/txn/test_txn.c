@@ -571,7 +571,7 @@ static void race_reuse_address(Race *r)
     race_roll_back(r);
     (void)version_tables_after_purge(f);
     store_allow(txn_store(f->ts), STORE_FREED_PAGES);
-    OK(f, txn_shrink_object(&f->cx, txn_table_object(f->table), LSN_MAX));
+    OK(f, txn_shrink_object(&f->cx, f->ts, txn_table_object(f->table), LSN_MAX));
     for (uint64_t id = 10000; insert(f, r->mover, id, 0, "x").v != address.v; id++) {
         assert_true(id < 20000);
     }
