@@ -199,6 +199,8 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
 STATUS ddl_validate_constraint(Ddl *d, Oid table, const CatConstraint *c);
 /* After types or rows have changed on either side: 42804 when the columns cannot be compared any more, 23503. */
 STATUS ddl_check_foreign_key(Ddl *d, Oid child, Oid constraint);
+/* Fails with 23503 if a row violates the foreign key, whether or not the key is NOT VALID. */
+STATUS ddl_check_references(Ddl *d, Oid table, Oid constraint);
 /* A CHECK as it reads over the relation as it is now, and with `rows` whether they obey it. */
 STATUS ddl_store_check(Ddl *d, const CatRelation *rel, const CatConstraint *c, AstNode *expr, bool rows);
 STATUS ddl_set_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, bool rows);

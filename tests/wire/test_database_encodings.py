@@ -244,6 +244,17 @@ def lacking_characters_are_refused_on_every_way_in():
         assert web.query(ours, "select $1::text, ascii($1), E'\\351'", ["é"], database=name).rows == [["é", 233, "é"]]
 
 
+def a_table_refuses_a_lacking_character_from_a_function():
+    c = ours.connect(database="latin1", client_encoding="UTF8")
+    euro = "(xpath('/p/text()', '<p>&#8364;</p>'))[1]::text"
+    c.query("create table price (label text, labels text[]); insert into price values ('free')")
+    for sql in (f"insert into price values ({euro})", f"update price set labels = array[{euro}]",
+                f"create table other as select {euro}", f"alter table price add sign text default {euro}",
+                f"alter table price alter label type varchar using {euro}"):
+        assert exchange(c, (b"Q", sql.encode() + b"\0")) == [b"C22P05"], sql
+    c.query("drop table price")
+
+
 def change_streams_carry_the_bytes():
     for encoding in ("SQL_ASCII", "WIN1252"):
         sessions = pair(encoding, encoding)
@@ -333,6 +344,7 @@ with ours:
     tap.run(creating_follows_the_rules_of_postgres, functions_agree_with_postgres,
             regular_expressions_number_characters_by_their_bytes, any_bytes_make_the_round_trip,
             indexes_and_sorts_have_the_order_of_bytes, stored_definitions_keep_their_escapes,
-            lacking_characters_are_refused_on_every_way_in, change_streams_carry_the_bytes,
+            lacking_characters_are_refused_on_every_way_in,
+            a_table_refuses_a_lacking_character_from_a_function, change_streams_carry_the_bytes,
             databases_move_in_and_their_dumps_move_out, a_subscription_copies_any_bytes,
             shards_compute_with_the_same_bytes)

@@ -265,7 +265,9 @@ STATUS ddl_inherit_foreign_keys(Ddl *d, const CatRelation *parent, Oid partition
             TRY(ddl_open_oid(d, c->ref_table, LOCK_SHARE_ROW_EXCLUSIVE, &other));
             TRY(other->partitioning != NULL ? ddl_subtree(d, other, LOCK_SHARE_ROW_EXCLUSIVE, &referenced) : ST_OK);
             TRY(copy_to_partition(d, parent, c, partition, &made));
-            TRY(made != 0 ? ddl_check_foreign_key(d, partition, made) : ST_OK);
+            if (made != 0 && !c->not_enforced) { /* NOT VALID excuses only the rows that the table had */
+                TRY(ddl_check_references(d, partition, made));
+            }
         }
     }
     return ST_OK;

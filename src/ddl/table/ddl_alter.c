@@ -28,6 +28,7 @@
 #include "ddl/shard/place.h"
 #include "ddl/shard/steps.h"
 #include "session/trigger/event_trigger.h"
+#include "types/text/database_bytes.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -84,7 +85,10 @@ static Status fill_value(Ddl *d, const CatRelation *rel, const Expr *e, const Va
     if (!expr_is_const(folded) || expr_is_null_const(folded) || !vec_init(&v, (PhysType)type->phys, 1, d->cx->arena)) {
         return ST_OK;
     }
+    FnCtx fx = {.cx = d->cx, .arena = d->cx->arena, .facts = d->exec.facts};
+    Status st = ST_OK;
     if (vec_set_constant(&v, folded->u.value)) {
+        st = vector_check_encoding(&fx, type, &v, NULL, 1);
         *out = heap_value_of(&v, 0, type);
         *out_known = true;
     }
@@ -94,7 +98,7 @@ static Status fill_value(Ddl *d, const CatRelation *rel, const Expr *e, const Va
         *out = heap_string(p != NULL ? p : "", p != NULL ? out->view.len : 0);
     }
     vec_done(&v);
-    return ST_OK;
+    return st;
 }
 
 static Status without_checks(Ddl *d, const CatRelation *rel, CatRelation *out)

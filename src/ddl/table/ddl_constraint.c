@@ -505,7 +505,7 @@ static Status refuse_orphans(Ddl *d, const CatRelation *child, const CatRelation
     return st;
 }
 
-static Status check_references(Ddl *d, Oid table, Oid constraint)
+STATUS ddl_check_references(Ddl *d, Oid table, Oid constraint)
 {
     const CatRelation *child = NULL, *parent = NULL;
     TRY(ddl_again(d, table, &child));
@@ -713,7 +713,7 @@ STATUS ddl_check_foreign_key(Ddl *d, Oid child, Oid constraint)
     memcpy(f.keys, c->keys, c->n_keys * sizeof *f.keys);
     memcpy(f.ref_keys, c->ref_keys, c->n_ref_keys * sizeof *f.ref_keys);
     TRY(check_types(d, str_from(c->name), &f));
-    return c->validated ? check_references(d, child, constraint) : ST_OK;
+    return c->validated ? ddl_check_references(d, child, constraint) : ST_OK;
 }
 
 STATUS ddl_validate_constraint(Ddl *d, Oid table, const CatConstraint *c)
@@ -730,7 +730,7 @@ STATUS ddl_validate_constraint(Ddl *d, Oid table, const CatConstraint *c)
         TRY(check_rows(d, rel, str_from(c->name), str_from(c->text)));
     } else {
         TRY(ddl_open_oid(d, c->ref_table, LOCK_ROW_SHARE, &rel));
-        TRY(check_references(d, table, c->oid));
+        TRY(ddl_check_references(d, table, c->oid));
     }
     return catalog_set_constraint(d->cx, d->v, table, c->oid, pg_constraint_convalidated, cat_bool(true));
 }

@@ -2,7 +2,7 @@
  * ddl/trigger/trigger_class.c: triggers as objects that are dropped, renamed and commented on; ENABLE and DISABLE TRIGGER.
  *
  * The triggers of foreign keys are internal: USER names none of them, and only a superuser may enable or disable them.
- * What is done to a row trigger of a partitioned table is also done to its clones.
+ * What is done to a row trigger of a partitioned table is also done to its counterparts in the partitions.
  */
 #include "ddl/trigger/table_part.h"
 #include "os/thread.h"
@@ -172,6 +172,34 @@ static Status set_state(Ddl *d, const CatRow *trigger, const void *state)
     return catalog_enable_trigger(d->cx, d->v, trigger, *(const char *)state);
 }
 
+/*
+ * Does the same to the counterparts of a foreign key's trigger in the partitions of its table, at all levels. They
+ * belong to the parts of `constraint`, and have no tgparentid that would lead to them.
+ */
+static Status set_state_in_parts(Ddl *d, const HeapValue *trigger, HeapValue constraint, char state)
+{
+    CatRowSet parts, triggers;
+    const CatRelation *partition = NULL;
+    TRY(os_stack_ok(OS_STACK_RESERVE) ? ctx_poll(d->cx) : err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL));
+    TRY(cat_find(d->cx, d->v, pg_constraint_conparentid_index, &constraint, 1, &parts));
+    for (uint32_t i = 0; i < parts.n; i++) {
+        const HeapValue part = parts.rows[i].values[pg_constraint_oid];
+        TRY(catalog_add_triggers(d->cx, d->v, cat_get_oid(&part)));
+        TRY(cat_find(d->cx, d->v, pg_trigger_tgconstraint_index, &part, 1, &triggers));
+        for (uint32_t k = 0; k < triggers.n; k++) {
+            const CatRow *own = &triggers.rows[k];
+            const Oid table = oid_in(own->values, pg_trigger_tgrelid);
+            if (oid_in(own->values, pg_trigger_tgfoid) == oid_in(trigger, pg_trigger_tgfoid) &&
+                table != oid_in(trigger, pg_trigger_tgrelid)) {
+                TRY(ddl_open_oid(d, table, LOCK_SHARE_ROW_EXCLUSIVE, &partition));
+                TRY(set_state(d, own, &state));
+                TRY(set_state_in_parts(d, own->values, part, state));
+            }
+        }
+    }
+    return ST_OK;
+}
+
 Status ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd, bool recurse)
 {
     CatRowSet triggers;
@@ -187,9 +215,15 @@ Status ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCm
     }
     for (uint32_t i = 0; i < triggers.n; i++) {
         const CatRow *row = &triggers.rows[i];
-        if (!of_users || row->values[pg_trigger_tgisinternal].u8 == 0) {
-            TRY(set_state(d, row, &state));
-            TRY(recurse ? each_clone(d, row->values, LOCK_SHARE_ROW_EXCLUSIVE, set_state, &state) : ST_OK);
+        const bool is_internal = row->values[pg_trigger_tgisinternal].u8 != 0;
+        if (of_users && is_internal) {
+            continue;
+        }
+        TRY(set_state(d, row, &state));
+        if (recurse && is_internal) {
+            TRY(set_state_in_parts(d, row->values, row->values[pg_trigger_tgconstraint], state));
+        } else if (recurse) {
+            TRY(each_clone(d, row->values, LOCK_SHARE_ROW_EXCLUSIVE, set_state, &state));
         }
     }
     return ST_OK;

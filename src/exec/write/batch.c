@@ -12,6 +12,7 @@
 #include "exec/shard/placed_rows.h"
 #include "plan/ctid/forms.h"
 #include "txn/deferred.h"
+#include "types/text/database_bytes.h"
 
 enum { BATCH_ARENA_BYTES = 16 * 1024, ONE_ROW_ARENA_BYTES = 2560 };
 
@@ -307,6 +308,23 @@ static void check_not_null(Batch *b)
     }
 }
 
+/* A function may return a character that the database's encoding lacks. Stored, it would not survive a dump. */
+static STATUS check_encoding(Batch *b)
+{
+    FnCtx fx = {.cx = b->exec->cx, .arena = &b->arena, .facts = b->exec->env->facts};
+    for (uint32_t k = 0; UNLIKELY(fn_encoding(&fx) != NULL) && k < b->set->n; k++) {
+        const uint32_t a = b->set->attributes[k];
+        const Vector *v = &b->row->columns[a];
+        for (uint32_t i = 0; i < b->n; i++) {
+            const uint16_t number = (uint16_t)batch_number(b, i);
+            if (!vec_is_long_ref(v, number)) { /* a reference names a value that is stored already */
+                TRY(vector_check_encoding(&fx, &b->writer->rel->columns[a].value_type, v, &number, 1));
+            }
+        }
+    }
+    return ST_OK;
+}
+
 static STATUS evaluate(Batch *b, OpExprs *x, const Chunk *in, uint32_t n)
 {
     Status st = op_exprs_eval(x, in, b->sel, n);
@@ -384,6 +402,7 @@ static STATUS generate_and_check(Batch *b)
     if (UNLIKELY(b->leaves)) {
         return ST_OK;
     }
+    TRY(check_encoding(b));
     check_not_null(b);
     TRY(check_conditions(b));
     TRY(UNLIKELY(b->writer->here != 0) && b->kind == LOGICAL_INSERT ? placed_check_inserted(b) : ST_OK);
