@@ -16,7 +16,7 @@ export interface StartOptions {
 export interface ExecuteOptions {
   /**
    * Gives a bigint as a BigInt and a numeric as a string, also in arrays. Any other number that would lose digits, as in
-   * a JSON document, is a string too. Without it they all are numbers, and a loss of digits causes a warning.
+   * a JSON document, is a string too. Without it, only a value that a Number would change gets such a type.
    */
   exact?: boolean;
 }

@@ -8,7 +8,7 @@ const http = require('node:http');
 const os = require('node:os');
 const path = require('node:path');
 const readline = require('node:readline');
-const { exactRows, warnOfLostDigits } = require('./numbers.js');
+const { exactRows, unchangedRows } = require('./numbers.js');
 
 const PROGRAM = path.join(__dirname, 'native/bin/rustdb');
 const HOST = '127.0.0.1';
@@ -41,13 +41,17 @@ class Database {
       };
       http.request(request, resolve).on('error', reject).end(sql);
     });
-    const json = Buffer.concat(await Array.fromAsync(response)).toString();
+    const pieces = [];
+    // After a late error the server sends whole JSON with the error, and then aborts the response.
+    await new Promise((resolve) => {
+      response.on('data', (piece) => pieces.push(piece)).on('error', resolve).on('end', resolve);
+    });
+    const json = Buffer.concat(pieces).toString();
+    if (!response.complete && !json.includes('],"error":{')) throw new Error('the answer of the server is incomplete');
     const answer = JSON.parse(json);
     const { code, message, detail, hint } = answer.error ?? answer;
     if (code) throw Object.assign(new Error(message), { code, detail, hint });
-    if (options?.exact) return exactRows(json);
-    warnOfLostDigits(json);
-    return answer.rows;
+    return options?.exact ? exactRows(json) : unchangedRows(json, answer.rows);
   }
 
   copy() {

@@ -1,7 +1,7 @@
 // The numbers of an answer in JSON, which has all their digits, as JavaScript's values, which have about 16.
 'use strict';
 
-const MANY_DIGITS = /[\d.]{16}/;
+const MANY_DIGITS = /[\d.]{16}|\de[+-]?\d{3}/i;
 const EXACT_TYPES = new Map([
   ['bigint', BigInt],
   ['bigint[]', BigInt],
@@ -42,16 +42,15 @@ function exactRows(json) {
   return convertRows(json, () => true, exact);
 }
 
-function warnOfLostDigits(json) {
-  if (!MANY_DIGITS.test(json)) return;
-  const names = new Set();
-  convertRows(json, losesDigits, (_, { name, type }) => {
-    if (EXACT_TYPES.get(type) !== Number) names.add(name);
-  });
-  for (const name of names) {
-    const message = `a number in column ${JSON.stringify(name)} has lost digits; execute(sql, { exact: true }) keeps them`;
-    process.emitWarning(message, { code: 'RUSTDB_LOST_DIGITS' });
-  }
+// Only a number that a Number would change gets another type.
+function unchangedRows(json, rows) {
+  if (!MANY_DIGITS.test(json)) return rows;
+  const keep = (text, { type }) => {
+    const exact = EXACT_TYPES.get(type) ?? String;
+    const isChanged = losesDigits(text) || (exact === BigInt && BigInt(Number(text)) !== BigInt(text));
+    return (isChanged ? exact : Number)(text);
+  };
+  return convertRows(json, (text) => MANY_DIGITS.test(text), keep);
 }
 
-module.exports = { exactRows, warnOfLostDigits };
+module.exports = { exactRows, unchangedRows };

@@ -61,6 +61,7 @@ Status parquet_rows_detect(Import *im)
                        textual_option(im->options));
     }
     TRY(parquet_describe(im->cx, &im->arena, &input, &im->parquet));
+    parquet_refuse_nanoseconds(im->parquet);
     if (im->parquet->has_index && im->options->ignores_pandas_index) {
         im->parquet->has_index = false;
         im->parquet->columns.n--;

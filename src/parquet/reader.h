@@ -69,6 +69,8 @@ bool parquet_shows_scales(const ValueType *target);
 STATUS parquet_read_with_scales(Ctx *cx, Arena *arena, uint32_t column, ParquetFile *io_file);
 /* Drops the unit of a duration, or the time zone of INT96, which Arrow's metadata gave. Not after parquet_retype. */
 void parquet_read_as_stored(ParquetFile *io_file, uint32_t column);
+/* Makes reading fail with 22008 for a time that it would otherwise cut to microseconds. Not after parquet_retype. */
+void parquet_refuse_nanoseconds(ParquetFile *io_file);
 
 /* Returns false if the statistics of a row group show that none of its rows passes the predicates. */
 bool parquet_group_may_pass(Ctx *cx, const ParquetFile *file, uint32_t group, SourcePredicates predicates);

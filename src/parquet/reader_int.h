@@ -29,6 +29,7 @@ typedef struct ParquetLeaf {
     uint32_t definition_max, repetition_max;
     bool has_other_order;             /* its statistics follow an order that is not known here */
     bool has_scales;                  /* NUMERICS_WITH_SCALES */
+    bool refuses_nanoseconds;         /* instead of cutting them */
     const struct ParquetLeaf *stored; /* if `type` is not the one that the file states: the leaf with that type */
 } ParquetLeaf;
 

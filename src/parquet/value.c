@@ -353,6 +353,30 @@ static bool convert_fixed(const ParquetLeaf *restrict leaf, const char *p, size_
     return fit;
 }
 
+void parquet_refuse_nanoseconds(ParquetFile *io_file)
+{
+    for (uint32_t i = 0; i < io_file->n_leaves; i++) {
+        io_file->leaves[i].refuses_nanoseconds = true;
+    }
+}
+
+static Status refuse_nanoseconds(Ctx *cx, const ParquetLeaf *leaf, Str values)
+{
+    const Meaning meaning = leaf->annotation.meaning;
+    const bool is_time = meaning == MEANS_TIME || meaning == MEANS_TIMESTAMP || meaning == MEANS_DURATION;
+    const bool counts_nanoseconds = leaf->storage == STORAGE_INT96 ||
+                                    (leaf->storage == STORAGE_INT64 && is_time && leaf->annotation.unit == UNIT_NANOS);
+    for (size_t at = 0; counts_nanoseconds && at < values.len; at += leaf->width) {
+        const int64_t count = (int64_t)load_u64(values.p + at);
+        if (count % THOUSAND != 0 && count != INT64_MAX && count != -INT64_MAX) {
+            (void)err_set(cx->err, ST_DATETIME_FIELD_OVERFLOW, "a time has nanoseconds, which no type of SQL holds");
+            err_hint(cx->err, "COPY with FORMAT parquet, and read_parquet, cut them to microseconds.");
+            return ST_DATETIME_FIELD_OVERFLOW;
+        }
+    }
+    return ST_OK;
+}
+
 Status parquet_convert(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, Arena *heap, void *out)
 {
     if (leaf->stored != NULL) {
@@ -365,5 +389,11 @@ Status parquet_convert(Ctx *cx, const ParquetLeaf *leaf, Bytes *in, uint32_t n, 
         return convert_strings(cx, leaf, in, n, out);
     }
     const Str all = bytes_take(in, (uint64_t)n * leaf->width);
-    return in->failed ? ends_early(cx) : convert_fixed(leaf, all.p, n, out) ? ST_OK : out_of_range(cx, leaf);
+    if (in->failed) {
+        return ends_early(cx);
+    }
+    if (leaf->refuses_nanoseconds) {
+        TRY(refuse_nanoseconds(cx, leaf, all));
+    }
+    return convert_fixed(leaf, all.p, n, out) ? ST_OK : out_of_range(cx, leaf);
 }

@@ -90,8 +90,7 @@ STATUS server_setting_set(ServerSettings *s, Str name, Str value, SettingSource 
 typedef void SettingSkipped(void *arg, const char *name, const Error *refusal);
 /*
  * Applies the text of rustdb.conf ("name = value", # comments, 'quoted'): all or nothing; errors name file and line. With `reload` what
- * can only change at start is left alone and reported by `skipped` (may be NULL). So is a value that the server cannot honour (limited.def):
- * a directory whose file an earlier release accepted must still open.
+ * can only change at start is left alone and reported by `skipped` (may be NULL). So is a refused value that settings/refused.h lets pass.
  */
 STATUS server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload, SettingSkipped *skipped,
                              void *arg, Error *err);

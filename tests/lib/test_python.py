@@ -84,7 +84,7 @@ def values_of_numpy_and_paths_are_parameters():
                             (path, str(path))):
             assert one(c, "select %s", value) == back, value
         assert one(c, "select %s::jsonb", {"a": np.arange(2), "b": np.int8(1)}) == {"a": [0, 1], "b": 1}
-        with raises(rustdb.Warning, "nanoseconds"):
+        with raises(rustdb.DataError, "nanoseconds"):
             one(c, "select %s", np.datetime64(1, "ns"))
         assert one(c, "select count(*) from read_csv(%s)", str(path)) == 2
         assert one(c, "select %s || name || '{0}' from READ_CSV (%s, %s) where n > %s",
@@ -349,6 +349,8 @@ def a_server_has_a_password_and_copies_its_databases():
         assert template.execute("table t") == [[1]]
         with raises(rustdb.ProgrammingError, "does not exist"):
             copy.execute("table t")
+        (row,) = server.execute("select 1.000000000000000001, 1.50, array[1e23::float8], '[1e400]'::json")
+        assert list(map(repr, row)) == ["Decimal('1.000000000000000001')", "1.5", "[1e+23]", "[Decimal('1E+400')]"]
         with raises(rustdb.DataError, "division"):
             server.execute("select 1 / (90000 - n) from generate_series(1, 90000) n")
     assert not os.path.exists(f"/proc/{server.pid}")

@@ -5,7 +5,6 @@
 import datetime
 import math
 import uuid
-import warnings
 from decimal import Decimal
 from unittest import mock
 
@@ -22,7 +21,7 @@ def a_result_loads_as_it_came():
         assert c.execute("table t").fetchall() == c.execute(sql).fetchall()
 
 
-def numbers_are_exact_or_come_with_a_warning():
+def numbers_are_exact_or_refused():
     optional("pandas"), optional("polars")
     sql = "select unnest(%s::numeric[]) n"
     with ENGINE.connect() as c:
@@ -33,11 +32,12 @@ def numbers_are_exact_or_come_with_a_warning():
         assert (c.pandas(sql, [["9.50", "10.25"]])["n"] * 2).sum() == 39.5
         assert c.polars("select -1.25::numeric(60, 2), (-0.05)::numeric(60, 3)").row(0) == (-1.25, Decimal("-0.05"))
         for texts in ["-Infinity", "-0.001"], ["1e100", "0", "12.5"]:
-            with raises(rustdb.Warning, '"n"'):
-                c.arrow(sql, [texts])
-            with warnings.catch_warnings(action="ignore"):
-                assert c.polars(sql, [texts])["n"].to_list() == list(map(float, texts))
-                assert math.isnan(c.polars(sql, [["NaN"]]).item())
+            assert c.polars(sql, [texts])["n"].to_list() == list(map(float, texts))
+            with raises(rustdb.DataError, '"n"'):
+                c.arrow(sql, [[*texts, "9007199254740993"]])
+        assert math.isnan(c.polars(sql, [["NaN"]]).item())
+        keys = "values (12345678901234567891::numeric(20)), (12345678901234567892::numeric(20))"
+        assert c.df(keys)["column1"].nunique() == 2 == c.pl(keys)["column1"].n_unique()
         assert optional("pyarrow.ipc").open_stream(c.arrow_stream(sql, [["1.5"]])).read_all()[0][0].as_py() == "1.5"
 
 
@@ -48,8 +48,10 @@ def names_are_distinct_and_intervals_are_durations():
             assert list(read("select 1 a, 'x' a, 3 a_1").columns) == ["a", "a_2", "a_1"]
             assert read("select interval '1 day -90 s' i")["i"].mean() == datetime.timedelta(1, -90)
         assert c.pandas("select interval '1 mon' i")["i"][0].months == 1
-        with raises(rustdb.Warning, "months"):
-            c.polars("select interval '1 mon'")
+        assert c.df("select interval '1 mon' i")["i"][0].months == 1
+        for read in c.polars, c.pl:
+            with raises(rustdb.DataError, "months"):
+                read("select interval '1 mon'")
 
 
 def every_layout_loads_from_any_offset():
@@ -85,16 +87,27 @@ def columns_go_by_name_into_the_types_of_a_table():
         c.rollback()
 
 
-def a_numeric_becomes_the_nearest_float():
+def a_numeric_becomes_a_float_that_keeps_its_digits():
+    def through_frame(sql):
+        c.load("t", rustdb.analysis.read(c._session, sql, None).stream, schema="pg_temp", replace=True)
+        return c.execute("table t").fetchall()
+
     with ENGINE.connect() as c:
         for kind in "numeric", "numeric(38, 2)", "numeric(38, 19)", "numeric(70, 30)":
             sql = (f"select v::{kind}, array[-v::{kind}] a from generate_series(-1500, 1500) n,"
-                   " nullif(round(n * 7.3 ^ (n % 16), 1 + abs(n) % 19), 0) v")
-            c.load(kind, rustdb.analysis.read(c._session, sql, None).stream, schema="pg_temp")
+                   " nullif(round(n * 7.3 ^ (n % 6), 1 + abs(n) % 6), 0) v")
             floats = [(None, [None]) if v is None else (float(v), [-float(v)]) for v, _ in c.execute(sql)]
-            assert c.execute(f'table "{kind}"').fetchall() == floats
-        with raises(rustdb.Warning, "15 digits"):
-            rustdb.analysis.read(c._session, "select 9007199254740993::numeric(20)", None)
+            assert through_frame(sql) == floats
+        for value in ("9007199254740991.0", "0.30000000000000004::numeric(38, 18)", "1e30", "1 / 3.0",
+                      "0::numeric(38, 18)"):
+            assert through_frame(f"select {value} v") == [(float(one(c, f"select {value}::numeric")),)], value
+            assert isinstance(one(c, "table t"), float), value
+        for value in ("9007199254740993::numeric", "12345678901234567891::numeric(20)", "123456789012345678.91",
+                      "1.000000000000000001::numeric(38, 18)", "0.10000000000000001::numeric(38, 18)"):
+            assert through_frame(f"select {value} v") == [(one(c, f"select {value}"),)], value
+            assert not isinstance(one(c, "table t"), float), value
+        with raises(rustdb.DataError, "digits"):
+            through_frame("select 1e400 v")
 
 
 def frames_for_analyses_keep_their_types_and_show_notices():
@@ -261,9 +274,9 @@ def level_0_3_has_the_types_of_the_ipc_stream():
             assert [field[1][:2] for field in fields] == kinds and (fields[1][0] == "a") == (level == "0.3"), fields
 
 
-run(a_result_loads_as_it_came, numbers_are_exact_or_come_with_a_warning, names_are_distinct_and_intervals_are_durations,
+run(a_result_loads_as_it_came, numbers_are_exact_or_refused, names_are_distinct_and_intervals_are_durations,
     every_layout_loads_from_any_offset, columns_go_by_name_into_the_types_of_a_table, a_load_that_fails_leaves_nothing,
-    a_numeric_becomes_the_nearest_float, frames_for_analyses_keep_their_types_and_show_notices,
+    a_numeric_becomes_a_float_that_keeps_its_digits, frames_for_analyses_keep_their_types_and_show_notices,
     whole_floats_fill_integers, uuids_load_as_what_they_are, dictionaries_and_lists_load_unchanged,
     categories_keep_the_type_of_their_values, lists_keep_their_nulls_and_zones,
     a_date_takes_no_time_from_the_values_below_it, strings_among_other_values_make_text,

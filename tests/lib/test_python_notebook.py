@@ -4,10 +4,8 @@
 
 `make clients` has the libraries that most of the cases need.
 """
-import datetime
 import signal
 import threading
-import warnings
 from unittest import mock
 
 from python_package import ENGINE, one, optional, raises, run, rustdb
@@ -136,47 +134,15 @@ def at_an_earlier_level_a_failure_aborts_the_transaction():
             assert one(c, "select count(*) from sale") == 0
 
 
-def an_earlier_level_adjusts_no_times():
+def no_time_is_changed():
     with ENGINE.connect(autocommit=True) as c:
-        c.execute("set compatibility_level = '0.5'")
-        with raises(rustdb.DataError):
-            read(c, "select 'infinity'::date")
+        for kind in "date", "timestamp", "timestamptz", "interval":
+            with raises(rustdb.DataError, "infinity"):
+                read(c, f"select 'infinity'::{kind}")
         pa = optional("pyarrow")
         with raises(rustdb.DataError, "nanoseconds"):
             c.load("t", pa.table({"at": pa.array([1], pa.timestamp("ns"))}), schema="pg_temp")
         assert one(c, "select to_regclass('pg_temp.t')") is None
-
-
-def infinite_times_become_the_ends_of_pythons_range():
-    optional("pandas"), optional("polars")
-    sql = ("select v::date d, v::timestamp t, v::timestamptz z, v::interval i, array[v::date] a"
-           " from unnest(%s::text[]) v")
-    ends = [["infinity", "-infinity", None]]
-    with ENGINE.connect(autocommit=True) as c:
-        with raises(rustdb.Warning, "infinite times"):
-            c.df(sql, ends)
-        for zone in "Pacific/Kiritimati", "America/Adak":
-            c.execute(f"set timezone = '{zone}'")
-            with warnings.catch_warnings(action="ignore"):
-                late, early, _ = c.pl(sql, ends).rows()
-                frame = c.df(sql, ends)
-            assert late[:2] == (datetime.date.max, datetime.datetime.max) and late[2].year == 9999
-            assert early[:2] == (datetime.date.min, datetime.datetime.min) and early[2].year == 1
-            assert late[3] == -early[3] == datetime.timedelta(106751) and late[4] == [datetime.date.max]
-            assert list(frame["t"] > "2020-01-01") == [True, False, False] and "9999" in str(frame)
-        with raises(rustdb.DataError, "infinity"):
-            c.arrow(sql, ends)
-
-
-def nanoseconds_are_rounded_with_a_warning():
-    pd, pl = optional("pandas"), optional("polars")
-    frame = pd.DataFrame({"at": pd.to_datetime([1700000000122999907]), "lasts": pd.to_timedelta([1499])})
-    with ENGINE.connect() as c:
-        for given in frame, pl.from_pandas(frame):
-            with raises(rustdb.Warning, "nanoseconds"):
-                c.load("t", given, schema="pg_temp", replace=True)
-            assert c.execute("select at::text, lasts::text from t").fetchall() == [
-                ("2023-11-14 22:13:20.123", "00:00:00.000001")]
 
 
 def money_and_vectors_are_numbers_on_request():
@@ -194,6 +160,5 @@ def money_and_vectors_are_numbers_on_request():
 run(a_failure_undoes_only_its_own_call, an_interrupt_undoes_only_its_own_call, a_text_may_still_control_its_transaction,
     a_failure_undoes_nothing_of_another_thread, a_load_replaces_a_table_where_it_lies,
     a_query_names_frames_in_variables, an_earlier_level_names_no_frames,
-    at_an_earlier_level_a_failure_aborts_the_transaction, an_earlier_level_adjusts_no_times,
-    infinite_times_become_the_ends_of_pythons_range, nanoseconds_are_rounded_with_a_warning,
+    at_an_earlier_level_a_failure_aborts_the_transaction, no_time_is_changed,
     money_and_vectors_are_numbers_on_request)

@@ -176,9 +176,15 @@ extern PyType_Spec frame_spec;
 StatementUse frame_new;
 
 /* These change the type of a column, or of its lists' elements. They set no exception. */
-typedef enum Change { CHANGE_EXACT, CHANGE_ROUNDED, CHANGE_OUT_OF_RANGE, CHANGE_NO_MEMORY } Change;
+typedef enum Change {
+    CHANGE_DONE,
+    CHANGE_LOSES_DIGITS,
+    CHANGE_HAS_MONTHS,
+    CHANGE_OUT_OF_RANGE,
+    CHANGE_NO_MEMORY
+} Change;
 Change column_to_numbers(Batches *b, int64_t column, int digits_max);
-Change column_to_floats(Batches *b, int64_t column, int unused);       /* Only long integers count as rounded. */
-Change column_to_durations(Batches *b, int64_t column, int is_needed); /* otherwise only if that is exact */
+Change column_to_floats(Batches *b, int64_t column, int digits_max);   /* or to numbers, if a float would change one */
+Change column_to_durations(Batches *b, int64_t column, int is_needed); /* otherwise only if they fit */
 
 #endif

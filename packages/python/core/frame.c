@@ -55,15 +55,13 @@ static PyObject *read_frame(Session *s, rdb_stmt *stmt)
     return &f->head;
 }
 
-PyObject *frame_new(Session *s, Statement *st, PyObject *adjusts)
+PyObject *frame_new(Session *s, Statement *st, PyObject *Py_UNUSED(arg))
 {
     PyObject *columns = statement_columns(st->stmt);
     if (columns == NULL) {
         return NULL;
     }
-    rdb_adjust_arrow(st->stmt, adjusts == Py_True);
-    PyObject *frame = read_frame(s, st->stmt);
-    return Py_BuildValue("NNL", frame, columns, (long long)rdb_adjust_arrow(st->stmt, 0));
+    return Py_BuildValue("NN", read_frame(s, st->stmt), columns);
 }
 
 /* ---- the stream ---- */
@@ -162,11 +160,21 @@ static PyObject *change_column(Frame *f, PyObject *args, Change (*change)(Batche
     PyThreadState *thread = PyEval_SaveThread();
     const Change outcome = change(f->batches, column, option);
     PyEval_RestoreThread(thread);
-    if (outcome == CHANGE_OUT_OF_RANGE) {
-        return PyErr_Format(hooks.DataError, "a value of column \"%s\" is out of range for a frame",
-                            f->batches->schema.children[column]->name);
+    const char *name = f->batches->schema.children[column]->name;
+    switch (outcome) {
+    case CHANGE_DONE: break;
+    case CHANGE_LOSES_DIGITS:
+        return PyErr_Format(hooks.DataError,
+                            "no type of a frame holds all digits of column \"%s\": cast it to float8 or text", name);
+    case CHANGE_HAS_MONTHS:
+        return PyErr_Format(hooks.DataError,
+                            "column \"%s\" has months, which a duration cannot hold: use extract(epoch from ...)",
+                            name);
+    case CHANGE_OUT_OF_RANGE:
+        return PyErr_Format(hooks.DataError, "a value of column \"%s\" is out of range for a frame", name);
+    case CHANGE_NO_MEMORY: return PyErr_NoMemory();
     }
-    return outcome == CHANGE_NO_MEMORY ? PyErr_NoMemory() : PyBool_FromLong(outcome == CHANGE_EXACT);
+    return Py_NewRef(Py_None);
 }
 
 static PyObject *to_numbers(Frame *f, PyObject *args)
@@ -193,9 +201,9 @@ static void dealloc(Frame *f)
 static PyMethodDef methods[] = {
     {"__arrow_c_stream__", (PyCFunction)(void (*)(void))to_stream, METH_VARARGS | METH_KEYWORDS, NULL},
     {"rename", (PyCFunction)rename_column, METH_VARARGS, "(column, name)"},
-    {"to_numbers", (PyCFunction)to_numbers, METH_VARARGS, "(column, most digits of a decimal) -> whether it is exact"},
-    {"to_floats", (PyCFunction)to_floats, METH_VARARGS, "(column) -> whether its integers are exact"},
-    {"to_durations", (PyCFunction)to_durations, METH_VARARGS, "(column, also with months) -> whether it is exact"},
+    {"to_numbers", (PyCFunction)to_numbers, METH_VARARGS, "(column, most digits of a decimal)"},
+    {"to_floats", (PyCFunction)to_floats, METH_VARARGS, "(column, most digits of a decimal)"},
+    {"to_durations", (PyCFunction)to_durations, METH_VARARGS, "(column, whether no other type will do)"},
     {0},
 };
 static PyType_Slot slots[] = {{Py_tp_dealloc, dealloc}, {Py_tp_methods, methods}, {0}};

@@ -7,6 +7,7 @@
 #include "core.h"
 
 #include <float.h>
+#include <math.h>
 #include <stdio.h>
 
 enum { INT64_DIGITS = 18, DECIMAL128_DIGITS = 38, LIMBS = 4, WIDE_TEXT_BYTES = 96, FORMAT_BYTES = 32 };
@@ -22,12 +23,12 @@ typedef struct Column {
     /* What the first pass has found: */
     int64_t n_values;
     int whole_digits, scale;
-    int needed_scale; /* without trailing zeros */
-    bool has_special; /* NaN, an infinity, or months */
-    bool is_too_long; /* for a duration */
-    /* For the second pass: */
-    size_t width; /* of a converted value */
-    bool has_long_integer;
+    int needed_scale;  /* without trailing zeros */
+    bool has_special;  /* NaN, an infinity, or months */
+    bool is_too_long;  /* for a duration */
+    bool loses_digits; /* as a double */
+    bool rounds_quotients;
+    size_t width; /* of a converted value, in the second pass */
 } Column;
 
 /* `out` is the place of the converted value. In the first pass it has eight bytes, which are dropped. */
@@ -62,7 +63,7 @@ static void survey(Column *c, Visit *visit)
     }
 }
 
-static Change convert(Column *c, Visit *visit, const char *format, size_t width, Change outcome)
+static Change convert(Column *c, Visit *visit, const char *format, size_t width)
 {
     c->width = width;
     for (size_t i = 0; i < c->batches->n; i++) {
@@ -86,7 +87,7 @@ static Change convert(Column *c, Visit *visit, const char *format, size_t width,
     }
     ARROW_RELEASE(c->field);
     *c->field = field;
-    return outcome;
+    return CHANGE_DONE;
 }
 
 /* ---- numbers ---- */
@@ -219,8 +220,49 @@ static void write_double(Column *c, const ArrowArray *a, int64_t row, void *out)
     const Number n = number_at(c, a, row, room);
     const bool is_short = n.n_whole + n.n_fraction <= DBL_DIG && n.whole[0] <= '9';
     const double magnitude = is_short ? short_magnitude(&n) : long_magnitude(&n);
-    c->has_long_integer |= n.n_fraction == 0 && n.n_whole > DBL_DIG;
     *(double *)out = n.is_negative ? -magnitude : magnitude;
+}
+
+/* Returns whether the shortest text of the nearest double has the number's digits. */
+static bool survives_as_double(const Number *n)
+{
+    int first = 0, end = n->n_whole + n->n_fraction;
+    if (end <= DBL_DIG || n->whole[0] > '9') {
+        return true;
+    }
+    while (first < end && digit_at(n, first) == '0') {
+        first++;
+    }
+    while (end > first && digit_at(n, end - 1) == '0') {
+        end--;
+    }
+    const double magnitude = long_magnitude(n);
+    if (first == end || !isnormal(magnitude) || end - first <= DBL_DIG) {
+        return first == end || isnormal(magnitude);
+    }
+    char text[FORMAT_BYTES];
+    int digits = DBL_DIG - 1;
+    do {
+        (void)snprintf(text, sizeof text, "%.*e", digits++, magnitude);
+    } while (digits < DBL_DECIMAL_DIG && strtod(text, NULL) != magnitude);
+    for (const char *p = text; *p != 'e'; p++) {
+        if (*p >= '0' && *p <= '9' && *p != digit_at(n, first++)) {
+            return false;
+        }
+    }
+    return first >= end;
+}
+
+/* A numeric without a declared scale, and with so many decimals, is taken for a quotient, which is rounded already. */
+enum { QUOTIENT_DECIMALS_MIN = 8 };
+
+static void try_double(Column *c, const ArrowArray *a, int64_t row, void *Py_UNUSED(out))
+{
+    char room[WIDE_TEXT_BYTES];
+    const Number n = number_at(c, a, row, room);
+    if (!c->loses_digits && !(c->rounds_quotients && n.n_fraction >= QUOTIENT_DECIMALS_MIN)) {
+        c->loses_digits = !survives_as_double(&n);
+    }
 }
 
 /* A sum of integers would wrap around without an error. */
@@ -243,12 +285,14 @@ static long read_number_format(Column *c)
     return precision;
 }
 
-Change column_to_floats(Batches *b, int64_t column, int Py_UNUSED(option))
+Change column_to_floats(Batches *b, int64_t column, int digits_max)
 {
     Column c = column_of(b, column);
-    (void)read_number_format(&c);
-    const Change outcome = convert(&c, write_double, "g", sizeof(double), CHANGE_EXACT);
-    return outcome == CHANGE_EXACT && c.has_long_integer ? CHANGE_ROUNDED : outcome;
+    if (read_number_format(&c) > DBL_DIG) {
+        c.rounds_quotients = c.wide_scale < 0;
+        survey(&c, try_double);
+    }
+    return c.loses_digits ? column_to_numbers(b, column, digits_max) : convert(&c, write_double, "g", sizeof(double));
 }
 
 Change column_to_numbers(Batches *b, int64_t column, int digits_max)
@@ -256,7 +300,7 @@ Change column_to_numbers(Batches *b, int64_t column, int digits_max)
     Column c = column_of(b, column);
     char format[FORMAT_BYTES];
     if (read_number_format(&c) <= digits_max) {
-        return CHANGE_EXACT;
+        return CHANGE_DONE;
     }
     survey(&c, measure_number);
     if (c.whole_digits + c.scale > DECIMAL128_DIGITS) {
@@ -265,25 +309,25 @@ Change column_to_numbers(Batches *b, int64_t column, int digits_max)
     /* Not 38 for all, since Arrow refuses a product whose type would need more. */
     const int digits = larger(c.whole_digits + c.scale, INT64_DIGITS);
     if (c.has_special || digits > digits_max) {
-        return convert(&c, write_double, "g", sizeof(double), CHANGE_ROUNDED);
+        survey(&c, try_double);
+        return c.loses_digits ? CHANGE_LOSES_DIGITS : convert(&c, write_double, "g", sizeof(double));
     }
     if (sum_fits_int64(&c)) {
-        return convert(&c, write_decimal, "l", sizeof(int64_t), CHANGE_EXACT);
+        return convert(&c, write_decimal, "l", sizeof(int64_t));
     }
     (void)snprintf(format, sizeof format, "d:%d,%d%s", digits, c.scale, digits > DECIMAL128_DIGITS ? ",256" : "");
-    return convert(&c, write_decimal, format, digits > DECIMAL128_DIGITS ? 32 : 16, CHANGE_EXACT);
+    return convert(&c, write_decimal, format, digits > DECIMAL128_DIGITS ? 32 : 16);
 }
 
 /* ---- durations ---- */
 
-/* A year has 365 days and a month 30, as in a cursor's rows. */
 static void visit_interval(Column *c, const ArrowArray *a, int64_t row, void *out)
 {
     const struct Interval {
         int32_t months, days;
         int64_t ns;
     } *v = (const struct Interval *)a->buffers[1] + row;
-    const __int128 us = ((__int128)(v->months / 12) * 365 + v->months % 12 * 30 + v->days) * DAY_US + v->ns / 1000;
+    const __int128 us = (__int128)v->days * DAY_US + v->ns / 1000;
     c->has_special |= v->months != 0;
     c->is_too_long |= us != (int64_t)us;
     *(int64_t *)out = (int64_t)us;
@@ -293,8 +337,8 @@ Change column_to_durations(Batches *b, int64_t column, int is_needed)
 {
     Column c = column_of(b, column);
     survey(&c, visit_interval);
-    if (c.is_too_long || (c.has_special && !is_needed)) {
-        return is_needed ? CHANGE_OUT_OF_RANGE : CHANGE_EXACT;
+    if (!c.is_too_long && !c.has_special) {
+        return convert(&c, visit_interval, "tDu", sizeof(int64_t));
     }
-    return convert(&c, visit_interval, "tDu", sizeof(int64_t), c.has_special ? CHANGE_ROUNDED : CHANGE_EXACT);
+    return !is_needed ? CHANGE_DONE : c.has_special ? CHANGE_HAS_MONTHS : CHANGE_OUT_OF_RANGE;
 }

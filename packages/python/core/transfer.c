@@ -139,10 +139,9 @@ PyObject *session_load(Session *s, PyObject *args)
     PyObject *sql = PyObject_CallNoArgs(make_sql);
     rdb_stmt *stmt = sql != NULL ? statement_prepare(s, sql) : NULL;
     Py_XDECREF(sql);
-    rdb_adjust_arrow(stmt, rdb_has_behavior(s->conn, "adjusted_times"));
     const bool is_done = stmt != NULL && answer_is_done(IN_ENGINE(s, rdb_insert_arrow(stmt, stream)));
-    const long long count = rdb_row_count(stmt), rounded = rdb_adjust_arrow(stmt, 0);
+    const long long count = rdb_row_count(stmt);
     statement_free(stmt);
     session_leave(s);
-    return is_done ? Py_BuildValue("LL", count, rounded) : NULL;
+    return is_done ? PyLong_FromLongLong(count) : NULL;
 }

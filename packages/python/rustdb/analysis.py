@@ -22,7 +22,6 @@ class Result(NamedTuple):
     types: dict[str, int]  # the OIDs of all columns
     zones: dict[str, str]  # of the columns of timestamptz
     labels: dict[str, list[str]]  # of the columns of enums
-    infinities: int  # how many infinite times were replaced
 
 
 def library(name: str, frame_class: str, release: str) -> Any:
@@ -52,8 +51,8 @@ def showing(notices: collections.deque[str]) -> Iterator[None]:
 
 
 def fetch(session: Any, sql: str, parameters: Parameters | None) -> Result:
-    frame, columns, infinities = session.frame(sql, parameters, session.has_behavior("adjusted_times"))
-    result = Result(frame, dict(zip(frames.distinct(columns[::2]), columns[1::2])), {}, {}, infinities)
+    frame, columns = session.frame(sql, parameters)
+    result = Result(frame, dict(zip(frames.distinct(columns[::2]), columns[1::2])), {}, {})
     for name, oid in result.types.items():
         if oid == TIMESTAMPTZ:
             result.zones[name] = zone_of(session)
@@ -62,20 +61,18 @@ def fetch(session: Any, sql: str, parameters: Parameters | None) -> Result:
     return result
 
 
-def read(session: Any, sql: str, parameters: Parameters | None, scope: Mapping[str, Any] | None = None) -> Result:
+def read(session: Any, sql: str, parameters: Parameters | None, scope: Mapping[str, Any] | None = None,
+         is_polars: bool = False) -> Result:
     """The query can name the frames in `scope`."""
     query = functools.partial(fetch, session, sql, parameters)
     result = query() if atomic.controls_transaction(sql) else variables.run(session, scope or {}, query)
     frame = result.stream
     for number, (name, oid) in enumerate(result.types.items()):
         frame.rename(number, name)
-        if oid in frames.NUMERICS and not frame.to_floats(number):
-            warnings.warn(f'column "{name}" has integers of over 15 digits, which float64 may round', errors.Warning, 4)
-        elif oid in frames.INTERVALS and not frame.to_durations(number, True):
-            warnings.warn(f'column "{name}" has months, which count as 30 days', errors.Warning, 4)
-    if result.infinities:
-        warnings.warn(f"infinite times were replaced by the latest or earliest that Python has: {result.infinities}",
-                      errors.Warning, 4)
+        if oid in frames.NUMERICS:
+            frame.to_floats(number, frames.decimal_digits(is_polars))
+        elif oid in frames.INTERVALS:
+            frame.to_durations(number, is_polars)
     return result
 
 
@@ -124,7 +121,7 @@ def to_pandas(session: Any, sql: str, parameters: Parameters | None, scope: Mapp
 
 def to_polars(session: Any, sql: str, parameters: Parameters | None, scope: Mapping[str, Any], numbers: bool) -> Any:
     polars = library("polars", "DataFrame", "1.3")
-    result = read(session, sql, parameters, scope)
+    result = read(session, sql, parameters, scope, True)
     frame = polars.DataFrame(result.stream)
     if numbers:
         frame = frame.with_columns(polars_numbers(frame[name], oid) for name, oid in result.types.items())

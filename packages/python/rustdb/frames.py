@@ -1,10 +1,8 @@
 """Results as frames of pyarrow, pandas and polars, with exact types. They pass through Arrow's C stream interface."""
 import itertools
-import warnings
 from collections.abc import Iterator
 from typing import Any
 
-from . import errors
 from .statement import Parameters
 
 NUMERICS, INTERVALS = (1700, 1231), (1186, 1187)
@@ -26,18 +24,21 @@ def distinct(names: tuple[str, ...]) -> Iterator[str]:
         yield name
 
 
+def decimal_digits(is_polars: bool) -> int:
+    return 38 if is_polars else 76
+
+
 def read(session: Any, sql: str, parameters: Parameters | None, library: str) -> Any:
     """Gives an Arrow stream with the names and types that the library can work with."""
-    frame, columns, _ = session.frame(sql, parameters)
+    frame, columns = session.frame(sql, parameters)
     if not session.has_behavior("native_frames"):
         return frame
     is_polars = library == "polars"  # It has neither intervals nor decimals of 256 bits.
     for number, (name, oid) in enumerate(zip(distinct(columns[::2]), columns[1::2])):
-        if oid in NUMERICS and not frame.to_numbers(number, 38 if is_polars else 76):
-            warnings.warn(f'column "{name}" is rounded to float64, since no decimal type holds all its values',
-                          errors.Warning, 3)
+        if oid in NUMERICS:
+            frame.to_numbers(number, decimal_digits(is_polars))
         if library != "pyarrow":
             frame.rename(number, name)
-            if oid in INTERVALS and not frame.to_durations(number, is_polars):
-                warnings.warn(f'column "{name}" has months, which count as 30 days', errors.Warning, 3)
+            if oid in INTERVALS:
+                frame.to_durations(number, is_polars)
     return frame

@@ -4,7 +4,6 @@ import datetime
 import importlib
 import itertools
 import re
-import warnings
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -210,7 +209,4 @@ def load(session: Any, table: str, frame: Any, schema: str | None, replaces: boo
         with refusing_to_round(names):
             return session.load(lambda: insert(into, session.parameter_types(insert(into, None))), source.stream)
 
-    count, rounded = atomic.run(session, write, needs_block=not declared)
-    if rounded:
-        warnings.warn(f"times with nanoseconds were rounded to microseconds: {rounded}", errors.Warning, 3)
-    return int(count)
+    return int(atomic.run(session, write, needs_block=not declared))

@@ -15,6 +15,7 @@ import tempfile
 import threading
 import urllib.parse
 import weakref
+from decimal import Decimal
 from typing import IO, Any, Self
 
 from . import errors, native
@@ -29,6 +30,17 @@ READY = re.compile(r"ready for connections on .*, port (\d+)")
 DEFAULTS = {"password_verifiers": "scram-sha-256"}
 
 running: set["Server"] = set()  # so that `start().url` outlasts the garbage collector
+
+
+def unchanged_number(text: str) -> float | Decimal:
+    number, exact = float(text), Decimal(text)
+    return number if Decimal(repr(number)) == exact else exact
+
+
+def as_floats(value: Any) -> Any:
+    if isinstance(value, list):
+        return list(map(as_floats, value))
+    return float(value) if isinstance(value, Decimal) else value
 
 
 class Database:
@@ -46,15 +58,24 @@ class Database:
         try:
             client.request("POST", "/query?database=" + urllib.parse.quote(self.name, safe=""), sql.encode(),
                            {"Authorization": f"Basic {login}", "Content-Type": "application/sql"})
-            answer = json.load(client.getresponse())
-        except (OSError, http.client.HTTPException) as error:
+            try:
+                body = client.getresponse().read()
+            except http.client.IncompleteRead as aborted:  # After a late error, whole JSON precedes the abort.
+                body = aborted.partial
+            answer = json.loads(body, parse_float=unchanged_number)
+        except (OSError, http.client.HTTPException, json.JSONDecodeError) as error:
             raise errors.OperationalError(f"the server does not answer: {error}") from error
         finally:
             client.close()
-        failure = answer.get("error", answer)  # A long answer may end with an error.
+        failure = answer.get("error", answer)
         if "code" in failure:
             raise errors.from_fields(*(failure.get(field, "") for field in ("code", "message", "detail", "hint")))
         rows: list[list[Any]] = answer["rows"]
+        # The server prints a few doubles with other digits than Python does, such as 1e23.
+        for number, column in enumerate(answer["columns"]):
+            if column["type"].startswith("double precision"):
+                for row in rows:
+                    row[number] = as_floats(row[number])
         return rows
 
     def copy(self) -> "Database":

@@ -11,11 +11,10 @@ import os
 import re
 import sys
 import uuid
-import warnings
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from .errors import ProgrammingError, Warning
+from .errors import DataError, ProgrammingError
 
 # ---- the constructors and type objects of DB-API 2 ----
 
@@ -75,8 +74,8 @@ def is_of(value: Any, library: str, *classes: str) -> bool:
     return isinstance(value, tuple(getattr(sys.modules.get(library), name, ()) for name in classes))
 
 
-def warn_of_nanoseconds() -> None:
-    warnings.warn("a parameter has nanoseconds, and a time in SQL has only microseconds", Warning)
+def refuse_nanoseconds() -> None:
+    raise DataError("a parameter has nanoseconds, and a time in SQL has only microseconds: round it first")
 
 
 def from_numpy_time(value: Any) -> Any:
@@ -85,7 +84,7 @@ def from_numpy_time(value: Any) -> Any:
         if isinstance(coarse.item(), int) or not value.dtype.name.endswith("s]"):
             raise ProgrammingError(f"{value!r} cannot be a parameter")
         if coarse != value:
-            warn_of_nanoseconds()
+            refuse_nanoseconds()
         return coarse.item()
     return value.item()
 
@@ -107,7 +106,7 @@ def plain(value: Any) -> Any:
     if any(value is getattr(sys.modules.get("pandas"), name, None) for name in ("NaT", "NA")):
         return None
     if getattr(value, "nanosecond", 0) or getattr(value, "nanoseconds", 0):
-        warn_of_nanoseconds()
+        refuse_nanoseconds()
     return os.fsdecode(value) if isinstance(value, os.PathLike) else value
 
 
