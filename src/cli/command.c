@@ -862,7 +862,7 @@ static void dispatch(Shell *s, Str line)
 
 void run_command(Shell *s, Str line)
 {
-    const bool failed_before = s->failed, stops = s->as_psql && stops_on_error(s);
+    const bool failed_before = s->failed, stops = stops_on_error(s);
     s->failed = false;
     dispatch(s, line);
     s->stopped |= s->failed && stops && stops_on_error(s);

@@ -1,8 +1,8 @@
 /*
  * cli/shell_main.c: the command line of `rustdb shell`: its options, the commands and files that it runs, its exit status.
  *
- * Scripts rely on the shell's own exit statuses and on its order of -c and -f, and both differ from psql's. -X selects
- * psql's (Shell.as_psql): scripts for psql pass it, and no earlier release accepted it.
+ * The shell's exit status tells of every failure, and psql's does not. -X, which scripts for psql pass, selects psql's
+ * (Shell.as_psql).
  */
 #include <unistd.h>
 
@@ -28,9 +28,7 @@ static const Option options[] = {
     {"single-transaction", '1', NULL, "runs all commands and files in one transaction", &single_transaction, NULL,
      false},
     {"list", 'l', NULL, "lists the databases and ends", &list, NULL, false},
-    {"no-psqlrc", 'X', NULL,
-     "runs scripts as psql -X does: with its exit statuses, and\n-c and -f always in the order given", &as_psql, NULL,
-     false},
+    {"no-psqlrc", 'X', NULL, "runs scripts as psql -X does, with its exit statuses", &as_psql, NULL, false},
     {"set", 'v', "NAME=VALUE", "sets a variable, as \\set", NULL, &settings, false},
     {"variable", 0, "NAME=VALUE", "the same as --set", NULL, &settings, false},
     {"echo-all", 'a', NULL, "prints each line of a script", NULL, &settings, false},
@@ -118,12 +116,6 @@ static bool apply_options(Shell *s)
 
 static int psql_status = PSQL_EXIT_NO_CONNECTION; /* until a job has run */
 
-static bool runs_file_last(void)
-{
-    const bool several_files = memchr(actions.letters, 'f', actions.n) != memrchr(actions.letters, 'f', actions.n);
-    return !several_files && as_psql == NULL && single_transaction == NULL;
-}
-
 static void run_action(Shell *s, char letter, const char *argument)
 {
     const bool failed_before = s->failed;
@@ -134,7 +126,7 @@ static void run_action(Shell *s, char letter, const char *argument)
         was_read = true;
     } else if (letter == 'f') {
         was_read = read_file(s, argument);
-        s->stopped |= !was_read && !runs_file_last() && stops_on_error(s);
+        s->stopped |= !was_read && stops_on_error(s);
     } else if (argument[0] == '\\') {
         echo_text(s, ECHO_ALL, str_from(argument + 1));
         run_command(s, str_from(argument));
@@ -151,13 +143,10 @@ static void run_action(Shell *s, char letter, const char *argument)
     s->quit &= !s->as_psql || s->disconnected; /* psql's \q ends only its own file. */
 }
 
-/* Runs the options with these letters in their order. */
-static void run_actions(Shell *s, const char *letters)
+static void run_actions(Shell *s)
 {
     for (unsigned i = 0; i < actions.n && !s->quit && !s->stopped; i++) {
-        if (strchr(letters, actions.letters[i]) != NULL) {
-            run_action(s, actions.letters[i], actions.v[i]);
-        }
+        run_action(s, actions.letters[i], actions.v[i]);
     }
 }
 
@@ -178,10 +167,9 @@ static bool control_transaction(Shell *s, const char *statement)
 static void run_in_transaction(Shell *s)
 {
     if (control_transaction(s, "BEGIN")) {
-        run_actions(s, "cf");
+        run_actions(s);
         if (!s->disconnected) {
-            control_transaction(s,
-                                s->stopped || (s->failed && !s->as_psql && stops_on_error(s)) ? "ROLLBACK" : "COMMIT");
+            control_transaction(s, s->stopped ? "ROLLBACK" : "COMMIT");
         }
     }
 }
@@ -192,11 +180,8 @@ static void run_batch(Shell *s)
         run_action(s, 'c', "\\l");
     } else if (single_transaction != NULL) {
         run_in_transaction(s);
-    } else if (!runs_file_last()) {
-        run_actions(s, "cf");
     } else {
-        run_actions(s, "c");
-        run_actions(s, "f");
+        run_actions(s);
     }
     if (s->disconnected) {
         psql_status = PSQL_EXIT_NO_CONNECTION;

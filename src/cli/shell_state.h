@@ -84,7 +84,7 @@ typedef struct Shell {
     bool stopped; /* ON_ERROR_STOP, or Ctrl-C in a script: files are read no further */
     bool quit;
     bool disconnected; /* it quits because the connection is lost, or \c has failed */
-    bool as_psql;      /* -X: what counts as a failure, and what that stops, is as in psql */
+    bool as_psql;      /* -X: exit statuses, \q and empty lines are as in psql */
 
     Terminal *terminal;   /* NULL: nobody types */
     struct termios modes; /* the terminal's, as found */

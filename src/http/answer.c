@@ -107,6 +107,11 @@ void http_abort(HttpExchange *x)
     x->is_aborted = true;
 }
 
+void http_abort_at_end(HttpExchange *x)
+{
+    x->lacks_end = true;
+}
+
 bool answer_hand_over(HttpExchange *x, bool last)
 {
     Mailbox *m = &x->mailbox;
@@ -126,6 +131,7 @@ bool answer_hand_over(HttpExchange *x, bool last)
     m->aborted |= x->is_aborted || x->out.failed || m->out.failed || x->headers.failed || x->trailers.failed;
     m->has_head = true;
     m->ended = last;
+    m->lacks_end = x->lacks_end;
     m->task_waits |= !handed;
     mutex_unlock(&m->mutex);
     atomic_store(&x->has_updates, true);

@@ -203,6 +203,8 @@ STATUS http_push(HttpExchange *x);
 bool http_has_begun(const HttpExchange *x);
 /* Ends an answer that has begun so that the client cannot take it for complete. */
 void http_abort(HttpExchange *x);
+/* Does the same, but only after the client has been sent all that the route writes. */
+void http_abort_at_end(HttpExchange *x);
 
 /* ---- errors ---- */
 

@@ -343,7 +343,7 @@ static bool put_body(Connection *c, HttpExchange *x)
     }
     outq_append(&c->out, piece.p, h->drops_body ? 0 : piece.len);
     put(c, chunked && piece.len > 0 ? "\r\n" : "");
-    put(c, chunked && link_is_drained(x) && !x->link.aborted ? "0\r\n\r\n" : "");
+    put(c, chunked && link_is_drained(x) && !x->link.aborted && !x->link.lacks_end ? "0\r\n\r\n" : "");
     return piece.len > 0;
 }
 
@@ -376,7 +376,10 @@ static bool give_output(Connection *c)
             put_head(c, x);
         }
         gave = put_body(c, x);
-        if (link_is_drained(x) && !x->link.aborted) {
+        if (link_is_drained(x) && x->link.lacks_end && !h->has_chunks) {
+            x->link.aborted = true; /* only a reset tells this client of the failure */
+        } else if (link_is_drained(x) && !x->link.aborted) {
+            h->keeps_alive &= !x->link.lacks_end;
             end_exchange(h);
             gave = true;
         }

@@ -196,6 +196,9 @@ static ssize_t read_answer(nghttp2_session *session, int32_t stream, uint8_t *bu
     if (!link_is_drained(x)) {
         return piece.len > 0 ? (ssize_t)piece.len : NGHTTP2_ERR_DEFERRED;
     }
+    if (x->link.lacks_end) {
+        return piece.len > 0 ? (ssize_t)piece.len : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
     *io_flags |= NGHTTP2_DATA_FLAG_EOF;
     if (x->trailers.len > 0) {
         Fields trailers;

@@ -119,7 +119,7 @@ typedef struct Mailbox {
     bool in_ended, in_wanted;
     bool has_head; /* status, type and headers are final */
     bool ended;    /* so are the trailers, and `out` is the rest of the body */
-    bool aborted;
+    bool aborted, lacks_end;
     bool task_waits; /* for `in` to fill or for `out` to empty */
 } Mailbox;
 
@@ -134,6 +134,7 @@ typedef struct Link {
     size_t in_taken; /* to be added to the stream's window */
     bool in_wanted, has_head, aborted;
     bool is_whole;     /* `sending` is the whole body */
+    bool lacks_end;    /* the answer is aborted once the body is sent */
     bool is_last;      /* `sending` is the rest of the body */
     bool task_is_done; /* only the client's reading is left */
 } Link;
@@ -196,7 +197,7 @@ struct HttpExchange {
     int64_t awaited_until_us;
     Awaited awaited;
     bool awaits_again; /* this turn has ended in that wait */
-    bool has_begun, has_ended, is_aborted;
+    bool has_begun, has_ended, is_aborted, lacks_end;
     unsigned status, error_status;
     const char *type;
     StrBuf headers, trailers; /* as `head` */

@@ -115,7 +115,8 @@ static bool collect(HttpExchange *x)
         m->out = empty;
     }
     l->is_last = m->ended && m->out.len == 0;
-    l->is_whole |= !l->has_head && l->is_last;
+    l->lacks_end = m->lacks_end;
+    l->is_whole |= !l->has_head && l->is_last && !l->lacks_end;
     l->has_head = m->has_head;
     l->aborted = m->aborted;
     l->task_is_done = m->ended;

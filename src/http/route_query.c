@@ -5,6 +5,7 @@
 #include "http/json_body.h"
 #include "http/request_ids.h"
 #include "http/routes.h"
+#include "parse/scan.h"
 
 /* The first is the default. */
 static const struct {
@@ -40,6 +41,25 @@ static Status choose_format(HttpExchange *x, const RowFormat **out_format)
     return ST_OK;
 }
 
+/* `curl -d @file` drops line ends, so that a comment swallows the rest of the file, such as a WHERE clause. */
+static Status refuse_joined_lines(HttpExchange *x, Str body)
+{
+    if (body.len == 0 || memchr(body.p, '\n', body.len) != NULL || memmem(body.p, body.len, "--", 2) == NULL) {
+        return ST_OK;
+    }
+    Scanner s = scan_begin(body.p, body.len);
+    for (ScanToken t = scan_next_raw(&s); t.kind != SCAN_END; t = scan_next_raw(&s)) {
+        if (t.kind == SCAN_COMMENT && body.p[t.begin] == '-') {
+            Error *err = http_ctx(x)->err;
+            (void)err_set(err, ST_SYNTAX_ERROR, "the SQL has a -- comment, but no line end");
+            err_hint(err,
+                     "curl -d drops the line ends of a file. Use --data-binary, or end the comment with a line end.");
+            return ST_SYNTAX_ERROR;
+        }
+    }
+    return ST_OK;
+}
+
 static Status read_body(HttpExchange *x, JsonQuery *out_query)
 {
     Str body = {0};
@@ -49,7 +69,7 @@ static Status read_body(HttpExchange *x, JsonQuery *out_query)
     }
     if (!http_has_type(x, "application/json")) {
         out_query->request.query = body;
-        return ST_OK;
+        return http_has_type(x, "application/x-www-form-urlencoded") ? refuse_joined_lines(x, body) : ST_OK;
     }
     TRY(json_body_check(x, body));
     return json_query_read(x, body, true, out_query);
@@ -91,7 +111,9 @@ static Status step(HttpExchange *x)
 static void fail(HttpExchange *x)
 {
     QueryState *q = http_state(x);
-    if (!sql_run_tell_error(&q->run)) {
+    if (sql_run_tell_error(&q->run)) {
+        http_abort_at_end(x);
+    } else {
         http_answer_problem(x, http_error_status(x));
     }
 }

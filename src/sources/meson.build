@@ -1,5 +1,6 @@
 sources_sources = files(
   'folder_keys.c',
+  'lake_table.c',
   'parquet_format.c',
   'parquet_schema.c',
   'part.c',

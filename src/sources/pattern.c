@@ -156,15 +156,6 @@ static bool is_data(const char *path)
     return *path == '\0';
 }
 
-/* The folder of such a table also has files whose rows were deleted or replaced. */
-static Status refuse_table_format(const Search *s, const char *below)
-{
-    return strstr(below, "_delta_log") == NULL && strstr(below, ".hoodie") == NULL
-               ? ST_OK
-               : err_set(s->access->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                         "reading the folder of a Delta Lake or Hudi table is not supported");
-}
-
 static Status consider(void *arg, const StoredFile *file)
 {
     const Search *s = arg;
@@ -173,7 +164,6 @@ static Status consider(void *arg, const StoredFile *file)
     if (s->pattern != NULL ? matches(s->pattern, below, file->state.is_folder) : is_data(below)) {
         return keep(arg, file);
     }
-    TRY(s->pattern == NULL ? refuse_table_format(s, below) : ST_OK);
     return file->state.is_folder ? ST_END : ST_OK;
 }
 
@@ -223,5 +213,6 @@ Status pattern_find_files(StoreAccess *a, Arena *arena, const char *path, Stored
         }
         return ST_FILE_NOT_FOUND;
     }
-    return sort_array(a->cx, io_files->v, io_files->n, sizeof *io_files->v, by_path, NULL);
+    TRY(sort_array(a->cx, io_files->v, io_files->n, sizeof *io_files->v, by_path, NULL));
+    return lake_table_refuse(a, arena, io_files);
 }

@@ -78,4 +78,9 @@ typedef VEC(StoredFile) StoredFiles;
  */
 STATUS pattern_find_files(StoreAccess *a, Arena *arena, const char *path, StoredFiles *io_files);
 
+/* ---- lake_table.c ---- */
+
+/* Fails with 0A000 if one of the sorted files belongs to a Delta Lake, Hudi or Iceberg table. */
+STATUS lake_table_refuse(StoreAccess *a, Arena *arena, const StoredFiles *files);
+
 #endif

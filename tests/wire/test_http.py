@@ -139,14 +139,25 @@ def bad_bodies_are_named():
 
 def a_late_error_cannot_be_taken_for_the_end():
     assert query(FAILS_LATE.replace("50000", "5000")).status == 400  # within the first MiB
-    answer = query(FAILS_LATE)
-    assert answer.status == 200 and answer.json()["error"]["code"] == "22012" and "tag" not in answer.json()
-    assert json.loads(accepting("application/x-ndjson", FAILS_LATE).body.splitlines()[-1])["error"]["code"] == "22012"
+    for media_type in "application/json", "application/x-ndjson":
+        try:
+            raise AssertionError(accepting(media_type, FAILS_LATE).status)
+        except http.client.IncompleteRead as cut:
+            last = json.loads(cut.partial if media_type.endswith("/json") else cut.partial.splitlines()[-1])
+            assert last["error"]["code"] == "22012" and "tag" not in last
     for attempt in (lambda: accepting("text/csv", FAILS_LATE), lambda: web.neon(server, FAILS_LATE)):
         try:
             raise AssertionError(attempt())
         except (http.client.IncompleteRead, ConnectionError):
             pass
+
+
+def a_file_without_its_line_ends_is_refused():
+    form = {"Content-Type": "application/x-www-form-urlencoded"}
+    assert query("select 1 -- a notewhere false", headers=form).sqlstate == "42601"
+    for text in "select 1 -- a note\nwhere true", "select '--' /* -- */", "select 1 -- a note\n":
+        assert query(text, headers=form).status == 200, text
+    assert query("select 1 -- a note", headers={"Content-Type": "application/sql"}).status == 200
 
 
 def copy_takes_a_body_of_any_size():
@@ -285,6 +296,7 @@ with Server(sys.argv[1], *OPTIONS) as server:
         errors_are_problems,
         bad_bodies_are_named,
         a_late_error_cannot_be_taken_for_the_end,
+        a_file_without_its_line_ends_is_refused,
         copy_takes_a_body_of_any_size,
         nothing_remains_in_a_pooled_session,
         a_pooled_session_follows_its_role_and_database,

@@ -127,12 +127,17 @@ def statements_have_postgresqls_words():
     c = server.connect()
     c.query("set log_min_duration_statement = 0")
     assert re.search(r" LOG:  duration: \d+\.\d{3} ms  statement: select 1\n$", logged(c, "select 1"))
+    text = logged(c, "select 1; select 2")
+    assert re.fullmatch(r".* LOG:  duration: [\d.]+ ms  statement: select 1; select 2\n", text), text
     run_extended(c, b"select $1::text", b"it's")
     step, values = r".* LOG:  duration: [\d.]+ ms  {} <unnamed>: select \$1::text\n", r".* parameters: \$1 = 'it''s'\n"
     own_lines = "".join(line for line in read().splitlines(True) if f"[{c.pid}]" in line)
     assert re.search(step.format("parse") + step.format("bind") + values + step.format("execute") + values, own_lines)
     c.query("set log_statement = 'all'")
     assert re.fullmatch(r".* LOG:  statement: select 2\n.* LOG:  duration: [\d.]+ ms\n", logged(c, "select 2"))
+    for _ in range(2):
+        text = logged(c, "select 2; select 3")
+        assert re.fullmatch(r".* LOG:  statement: select 2; select 3\n.* LOG:  duration: [\d.]+ ms\n", text), text
     c.query("reset all; set work_mem = '64kB'; set log_temp_files = 0")
     text = logged(c, "select md5(i::text) from generate_series(1, 50000) i order by 1 offset 49999")
     assert re.search(r' LOG:  temporary file: path "temp/\d+", size \d+\n.* STATEMENT:  select md5', text)

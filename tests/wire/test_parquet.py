@@ -145,8 +145,17 @@ def folders_and_patterns_make_one_table():
     assert rows(f"SELECT * FROM read_parquet('{folder}/cases') AS f (year int)") == ["1", "2"]
     write("set/other", "SELECT 'one' AS id")
     fails("42804", f"SELECT * FROM {every}", "set/other", "1.parquet")
-    (folder / "set/_delta_log").mkdir()
-    fails("0A000", f"SELECT * FROM {every}", "Delta")
+    for kind, log, data in [("Delta", "_delta_log/0.json", "a"), ("Hudi", ".hoodie/hoodie.properties", "2026/01/a"),
+                            ("Iceberg", "metadata/v1.metadata.json", "data/day=1/a"),
+                            ("none", "metadata/notes.txt", "a")]:
+        write(f"{kind}/{data}.parquet", "SELECT 1 AS id")
+        (folder / kind / log).parent.mkdir()
+        (folder / kind / log).write_text("{}")
+        assert rows(f"SELECT id FROM read_parquet('{folder}/{kind}/{data}.parquet')") == ["1"]
+        for path in f"{kind}/**/*.parquet", f"{kind}/{data}*", f"{kind[:-1]}?/{data}.parquet", f"{kind}/{data}"[:-2]:
+            if kind != "none":
+                fails("0A000", f"SELECT id FROM read_parquet('{folder}/{path}')", kind)
+    assert rows(f"SELECT id FROM read_parquet('{folder}/none/*.parquet')") == ["1"]
     for name in "-", ".u", "[u", "u", "à", "ü", "ж", "日":
         write(f"letters/{name}", f"SELECT '{name}' AS id")
     for pattern, names in [("?", "- u à ü ж 日"), ("[uü]", "u ü"), ("??", "[u"), ("[ü]*", "ü"), ("[а-я一-龥]", "ж 日"),
@@ -254,6 +263,9 @@ def the_importer_takes_parquet():
                                *options], capture_output=True, text=True, check=False)
 
     sample = SAMPLES / "delta.parquet"
+    exact, finer = sample.with_name("metadata.parquet"), folder / "finer.parquet"  # It has a duration of 90,000 ns.
+    finer.write_bytes(exact.read_bytes().replace((90000).to_bytes(8, "little"), (90001).to_bytes(8, "little")))
+    assert run(exact, "whole_microseconds").returncode == 0 and "nanoseconds" in str(run(finer, "finer").stderr)
     assert run(sample, "imported").returncode == 0
     assert web.request(server, "POST", "/import?table=imported", sample.read_bytes()).status == 200
     assert rows("SELECT to_json(t) FROM imported t") == 2 * rows(f"SELECT to_json(t) FROM read_parquet('{sample}') t")

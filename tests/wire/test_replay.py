@@ -181,6 +181,8 @@ def the_summary_tells_what_a_replay_is_worth():
     assert (report["to"]["product"], report["to"]["address"]) == ("RustDB", f"127.0.0.1:{ours.port}/{b.split('=')[-1]}")
     for copy in a, b:
         run(copy, "drop table t")
+    replay(record(live, "begin", "set work_mem = '8MB'", "table t", "commit"), a, b, status=1)  # It compares nothing.
+    file = record(live, "select 1", "table t", "table t")
     text = replay_text(file, a, b, "--allow-writes")
     assert "most requests fail on both" in text and "In all, --to takes" in text, text
     assert "RustDB as PostgreSQL 15" in text, text

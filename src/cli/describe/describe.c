@@ -154,7 +154,7 @@ static void show_result(Expansion *e, const Listing *l, Table *t)
         e->is_message = true;
         template_append(e, l->absent);
         say_wrong(s, "Did not find any %s.", e->text.p);
-        s->failed = failed_before || !s->as_psql || l->details != NULL; /* To psql an empty list is no failure. */
+        s->failed = failed_before || l->details != NULL; /* As in psql, an empty list is no failure. */
     } else if (l->details != NULL) {
         show_objects(e, l->details, t);
     } else if (l->footer == NULL || add_footer(e, l->footer, t)) {

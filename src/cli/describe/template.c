@@ -53,7 +53,7 @@ bool template_run(Expansion *e, uint32_t columns_min, Table *out_result)
         say_wrong(s, "the server's answer has too few columns");
         ok = false;
     }
-    s->failed |= !ok && s->as_psql;
+    s->failed |= !ok;
     strbuf_reset(&e->text);
     return ok;
 }

@@ -198,6 +198,11 @@ static int exit_status(const Replay *r)
             return EXIT_DIFFERS;
         }
     }
+    if (!r->has_compared) {
+        fputs("rustdb replay: nothing was compared: each statement was left out, or has failed on both servers\n",
+              stderr);
+        return EXIT_DIFFERS;
+    }
     return given.fail_errors != NULL && replay_mostly_fails(r) ? EXIT_DIFFERS : EXIT_WELL;
 }
 

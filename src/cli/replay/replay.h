@@ -187,6 +187,7 @@ typedef struct Replay {
 
     U64Map shape_by_id;
     VEC(ReplayShape *) shapes;
+    bool has_compared; /* a request with more than transaction control and settings has succeeded on a server */
     uint64_t n_sessions, n_requests, verdicts[ANSWER_VERDICTS], omissions[OMISSIONS];
     uint64_t n_unparsed; /* statements that were sent although they do not parse */
     uint64_t n_emptied;  /* requests with TRAFFIC_EMPTIED */

@@ -161,6 +161,16 @@ static void note_if_slowest(Replay *r, ReplaySession *s, const int64_t us[SIDES]
     }
 }
 
+static bool does_work(const ReplaySession *s)
+{
+    for (size_t i = 0; i < s->steps.n; i++) {
+        if ((s->steps.v[i].traits & (TRAIT_TRANSACTION | TRAIT_SET | TRAIT_SET_LOCAL | TRAIT_DEALLOCATES)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void count_times(Replay *r, ReplaySession *s)
 {
     int64_t us[SIDES] = {0};
@@ -173,6 +183,7 @@ static void count_times(Replay *r, ReplaySession *s)
         }
         server->wall_us += us[side];
         s->shape->wall_us[side] += us[side];
+        r->has_compared |= !x->reply.has_error && does_work(s);
         server->errors += x->reply.has_error;
         s->shape->errors[side] += x->reply.has_error;
     }

@@ -53,10 +53,17 @@ void put_portal_text(const Session *s, const Portal *p, StrBuf *out)
     }
 }
 
+bool is_one_of_several(const Session *s, const Portal *p)
+{
+    return p != NULL && p == s->own->simple.portal && p->statement->source->n > 1;
+}
+
 void put_running_text(const Session *s, const Portal *p, StrBuf *out)
 {
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
-    if (a->is_cut && p != NULL && p == s->own->portals.running) {
+    if (is_one_of_several(s, p)) {
+        put_hidden(p->statement->source->text, out);
+    } else if (a->is_cut && p != NULL && p == s->own->portals.running) {
         put_portal_text(s, p, out);
     } else if (a->is_cut && s->own->log.long_text.len > 0) {
         put_hidden(strbuf_str(&s->own->log.long_text), out);

@@ -8,7 +8,13 @@
 
 enum { SHOWN_TEXT_BYTES_MAX = 64 * 1024 }; /* of a statement or a value */
 
-/* Appends the client's running statement, of which pg_stat_activity has only the start. `p` is its portal, or NULL. */
+/* Returns whether `p`, which may be NULL, runs one of several statements that the client has sent as one text. */
+bool is_one_of_several(const Session *s, const Portal *p);
+
+/*
+ * Appends the client's running statement, of which pg_stat_activity has only the start. `p` is its portal, or NULL.
+ * For one of several statements it appends their whole text.
+ */
 void put_running_text(const Session *s, const Portal *p, StrBuf *out);
 
 /* Appends the whole text of which the client's running statement is a part, however long it is. */

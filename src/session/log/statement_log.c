@@ -236,11 +236,15 @@ static LogStatement class_of(const Session *s, const AstNode *tree)
     return tree_is_harmless(s, tree) ? LOG_STATEMENT_ALL : LOG_STATEMENT_DDL;
 }
 
+/* As in PostgreSQL, a text of several statements is logged once and whole, with one duration at its end. */
 void session_log_statement(Session *s, const AstNode *tree, const Portal *p)
 {
-    s->own->log.announced = NULL;
-    if (tree != NULL && class_of(s, tree) <= s->own->log.statements) {
-        s->own->log.announced = p;
+    StatementLog *l = &s->own->log;
+    const bool is_part = is_one_of_several(s, p), is_logged = is_part && l->announced_text_us == s->facts.statement_us;
+    l->announced = is_logged ? p : NULL;
+    if (!is_logged && tree != NULL && class_of(s, tree) <= l->statements) {
+        l->announced = p;
+        l->announced_text_us = is_part ? s->facts.statement_us : 0;
         log_with_statement(s, p, "", label_of(s, p, "execute"));
     }
 }
@@ -280,7 +284,9 @@ static void log_duration(Session *s, const Portal *p, Label label, bool was_anno
 void session_log_duration(Session *s, const Portal *p)
 {
     StatementLog *l = &s->own->log;
-    log_duration(s, p, label_of(s, p, "execute"), l->statements != LOG_STATEMENT_NONE && l->announced == p);
+    if (!is_one_of_several(s, p) || p->statement == &p->statement->source->statements[p->statement->source->n - 1]) {
+        log_duration(s, p, label_of(s, p, "execute"), l->statements != LOG_STATEMENT_NONE && l->announced == p);
+    }
     l->step_end_us = 0;
 }
 

@@ -20,6 +20,7 @@ typedef struct StatementLog {
     LogSource source;
     _Atomic uint64_t n_lines;
     const Portal *announced;    /* log_statement has logged its start; it is only compared */
+    int64_t announced_text_us;  /* the start of the last text of several statements that it has logged */
     const char *failed_command; /* of the call that has failed last; NULL = it ran no statement */
     uint64_t failed_txn;        /* its transaction, which has been rolled back since */
     StrBuf long_text;           /* the running text while Activity.is_cut, unless this is empty */

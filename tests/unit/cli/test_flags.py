@@ -65,8 +65,9 @@ def order_and_statuses_with_x() -> None:
 
 
 def order_and_statuses_without_x() -> None:
-    for line, status, shown in (("-f bad -c 'select 0'", 1, "012"), ("-f bad -c 'select 0' -f quits", 1, "1201"),
-                                (f"{STOP} -c 'select 1/0'", 3, ""), (f"{STOP} -f includes", 1, "12"),
+    for line, status, shown in (("-f bad -c 'select 0'", 1, "120"), ("-f bad -c 'select 0' -f quits", 1, "1201"),
+                                (f"{STOP} -c 'select 1/0'", 3, ""), (f"{STOP} -f includes", 3, "1"),
+                                (f"{STOP} -f missing -c 'select 0'", 3, ""),
                                 ("-d nosuch", 1, ""), ("--nosuch", 2, "")):
         done = run(SHELL, "-At", *shlex.split(line))
         assert (done.returncode, "".join(done.stdout.split())) == (status, shown), done

@@ -54,6 +54,15 @@ export class JsonResult extends Result {
     return tail.error;
   }
 
+  /** The server aborts an answer after its error, and a browser may then drop the last pieces. */
+  lateError(): Problem | undefined {
+    try {
+      return this.end();
+    } catch {
+      return undefined;
+    }
+  }
+
   private pushRows(piece: string): void {
     let from = 0;
     for (let i = 0; i < piece.length; i++) {
@@ -118,7 +127,7 @@ export async function queryWithoutSession(text: string, reply: Reply, signal: Ab
     for (let piece; (piece = await reader?.read()) && !piece.done;) (lines ?? result).push(piece.value);
   } catch {
     signal.throwIfAborted();
-    throw new ServerError(INCOMPLETE);
+    throw new ServerError(result.lateError() ?? INCOMPLETE);
   }
   lines?.end();
   const problem = result.end();
