@@ -235,7 +235,9 @@ static Status check_periods(Ctx *cx, Feed *f, CatView *v, int64_t time_us, Lsn p
         periods.v[periods.n - 1].until_us = INT64_MAX;
     }
     for (const DoubtfulPeriod *p = periods.v; p < periods.v + periods.n; p++) {
-        TRY(time_us < p->until_us - TS_EPOCH_US ? check_period(cx, f, v, p, position) : ST_OK);
+        if (time_us < p->until_us - TS_EPOCH_US) {
+            TRY(check_period(cx, f, v, p, position));
+        }
     }
     return ST_OK;
 }

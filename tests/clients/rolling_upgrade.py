@@ -68,6 +68,10 @@ TRIALS = {
            END""",
         "SELECT {0}.put(3) = 1",
         "ALTER TABLE {0}.t RENAME id TO key; ALTER TABLE {0}.t RENAME TO u; ALTER SEQUENCE {0}.s RENAME TO z", "0A000"),
+    "ROLE_CREATOR_LIMITS": None,  # it needs another postgres_version, and stores only a setting of a role
+    "CLOCK_RECORDS": None,  # it needs a wrong clock
+    "DROPPED_TABLE_GRANTS": None,  # only a slot reads them
+    "SOCKET_OWNERS": None,  # it stores nothing
     "MOVING_SESSIONS": None,  # SQL does not show it: see the session that an old node relays
     "LOCALITY": None,  # it stores nothing, and the old program lacks the functions
     "CHAIN_TAGS": Trial(

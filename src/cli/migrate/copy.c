@@ -26,11 +26,15 @@ static Status pass_rows(Transfer x, StrBuf *portion, size_t bytes_max, bool *io_
     for (size_t n_bytes = 0; *io_has_more && n_bytes < bytes_max;) {
         Str row = {"", 0};
         const Status st = client_copy_next(x.sender->client, -1, err, &row);
-        TRY(st != ST_END ? endpoint_outcome(x.sender, st) : ST_OK);
+        if (st != ST_END) {
+            TRY(endpoint_outcome(x.sender, st));
+        }
         *io_has_more = st == ST_OK;
         n_rows += st == ST_OK;
         strbuf_append(portion, row.p, row.len);
-        TRY(portion->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK);
+        if (portion->failed) {
+            TRY(err_set(err, ST_OUT_OF_MEMORY, NULL));
+        }
         if (portion->len >= PORTION_BYTES || (st == ST_END && portion->len > 0)) {
             TRY(endpoint_outcome(x.receiver, client_send(x.receiver->client, 'd', portion->p, portion->len, err)));
             n_bytes += portion->len;

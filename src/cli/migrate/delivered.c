@@ -155,7 +155,9 @@ Status delivered_has_changed(const Migration *m, Endpoint *receiver, const Sourc
     const char *item = contents_item(receiver, t), *digest = "";
     TRY(item != NULL ? ST_OK : err_set(receiver->err, ST_OUT_OF_MEMORY, NULL));
     const char *const *recorded = find_item(m, item);
-    TRY(recorded != NULL ? read_digest(receiver, t, &digest) : ST_OK);
+    if (recorded != NULL) {
+        TRY(read_digest(receiver, t, &digest));
+    }
     *out_has = recorded != NULL && strcmp(recorded[1], digest) != 0;
     return ST_OK;
 }
@@ -172,7 +174,9 @@ static Status note_large_objects(Migration *m, const ClientRows *objects, StrBuf
         if (find_item(m, item) == NULL) {
             put_element(item, items);
         }
-        TRY(items->failed ? out_of_memory(m) : ST_OK);
+        if (items->failed) {
+            TRY(out_of_memory(m));
+        }
         if (items->len > 0 && ((i + 1) % ITEMS_PER_STATEMENT == 0 || i + 1 == objects->n)) {
             TRY(RUN(&m->target, "INSERT INTO rustdb_migrate.delivered SELECT unnest(%L::text[]) ON CONFLICT DO NOTHING",
                     sql_format(arena, "%s}", items->p)));

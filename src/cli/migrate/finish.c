@@ -82,7 +82,9 @@ static Status switch_over(Migration *m)
     TRY(replica_triggers_restore(m));
     TRY(m->is_offline ? ST_OK : publication_remove(&m->source, m->name));
     TRY(cron_hand_over(m));
-    TRY(m->has_way_back ? note_source_as_copy(m) : ST_OK);
+    if (m->has_way_back) {
+        TRY(note_source_as_copy(m));
+    }
     return state_store(m, STAGE_FINISHED);
 }
 
@@ -96,7 +98,9 @@ Status migrate_finish(Migration *m)
     }
     if (m->stage == STAGE_STARTED) {
         m->has_way_back = wants_way_back;
-        TRY(m->has_way_back ? way_back_check_login(m) : ST_OK);
+        if (m->has_way_back) {
+            TRY(way_back_check_login(m));
+        }
         TRY(make_equal(m));
         TRY(m->has_way_back ? way_back_create_slot(m) : ST_OK);
         TRY(state_store(m, STAGE_FINISHING));

@@ -64,7 +64,9 @@ Status large_objects_compare(Migration *m, bool copies)
     ClientRows there, here;
     TRY(ASK(sender_of(m), &there, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", OBJECTS));
     TRY(ASK(receiver_of(m), &here, "%s", OBJECTS));
-    TRY(copies ? delivered_note_large_objects(m, &there) : ST_OK);
+    if (copies) {
+        TRY(delivered_note_large_objects(m, &there));
+    }
     if (there.n > 0 && copies) {
         report_activity(m->report, "copying large objects", "objects", (int64_t)there.n);
     }
@@ -77,7 +79,9 @@ Status large_objects_compare(Migration *m, bool copies)
         const char *object = differs ? sql_format(&m->arena, "LARGE OBJECT %s", id) : NULL;
         if (differs && copies && !(order >= 0 && is_accepted(m, object))) {
             TRY(RUN(receiver_of(m), "BEGIN"));
-            TRY(order >= 0 ? remove_object(m, id, object, rows_text(&here, k, 1)) : ST_OK);
+            if (order >= 0) {
+                TRY(remove_object(m, id, object, rows_text(&here, k, 1)));
+            }
             TRY(order <= 0 ? copy_object(m, &there, i) : ST_OK);
             TRY(RUN(receiver_of(m), "COMMIT"));
         } else if (differs) {

@@ -124,7 +124,9 @@ static Status find_own_values(Endpoint *c, const Doomed *d, const char *copied, 
         bool has = false;
         if (is_sent ? !rows_true(&columns, i, 3) && d->sender != NULL : d->kind == DOOMED_ROWS) {
             TRY(has_rows(c, d->name, sql_format(&c->arena, "WHERE num_nonnulls(%s) > 0", column), &has));
-            TRY(has && is_sent ? has_own_values(c, d, column, rows_true(&columns, i, 1), &has) : ST_OK);
+            if (has && is_sent) {
+                TRY(has_own_values(c, d, column, rows_true(&columns, i, 1), &has));
+            }
         }
         *io_loss = has ? with_subject(is_sent ? OWN_VALUES : OWN_COLUMN, column) : *io_loss;
     }
@@ -157,7 +159,9 @@ static Status find_in_rows(const Migration *m, Endpoint *c, const Doomed *d, Los
 {
     bool has = false;
     TRY(has_rows(c, d->name, d->kind == DOOMED_ROWS ? d->table->filter : "", &has));
-    TRY(has ? find_accepted_rows(m, c, d, io_loss) : ST_OK);
+    if (has) {
+        TRY(find_accepted_rows(m, c, d, io_loss));
+    }
     return has && io_loss->reason == NULL ? find_own_rows(m, c, d, io_loss) : ST_OK;
 }
 
@@ -268,9 +272,13 @@ Status loss_admit_copies(Migration *m, Tables *io_tables)
         TRY(has_rows(c, t->name, t->filter, &t->has_old_rows));
         if (stays_as_it_is(m, t)) {
             report_difference(m, sql_format(&m->arena, "ROWS of %s", t->label), "they are not copied again", NULL);
-            TRY(t->state == TABLE_ALTERED ? table_confirm_version(m, t) : ST_OK);
+            if (t->state == TABLE_ALTERED) {
+                TRY(table_confirm_version(m, t));
+            }
         } else {
-            TRY(t->has_old_rows ? loss_refuse_rows(m, sender_of(m), c, t) : ST_OK);
+            if (t->has_old_rows) {
+                TRY(loss_refuse_rows(m, sender_of(m), c, t));
+            }
             io_tables->v[n++] = *t;
         }
     }

@@ -191,7 +191,9 @@ static Status refuse_lost_relations(Migration *m, const Sides *s, const ClientRo
                           .sides = s};
         if (d.name != NULL && rows_find(left, d.object) == NULL &&
             script_find(&s->received, &(Entry){.object = d.object}) != NULL) {
-            TRY(text_begins(d.object, "TABLE ") ? RUN(c, "LOCK ONLY %s", d.name) : ST_OK);
+            if (text_begins(d.object, "TABLE ")) {
+                TRY(RUN(c, "LOCK ONLY %s", d.name));
+            }
             TRY(loss_refuse(m, c, &d));
         }
     }

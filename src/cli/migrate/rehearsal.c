@@ -122,7 +122,9 @@ static Status try_phase(Rehearsal *r, Phase phase)
     const Script *sent = &r->sides->sent_in_order;
     for (const Entry *e = sent->v; e < sent->v + sent->n; e++) {
         const ArenaMark mark = arena_mark(&receiver_of(m)->arena);
-        TRY(entry_later_phase(e) == phase ? try_sent_entry(r, e) : ST_OK);
+        if (entry_later_phase(e) == phase) {
+            TRY(try_sent_entry(r, e));
+        }
         arena_rewind(&receiver_of(m)->arena, mark);
     }
     if (r->n_refused == 0) {
@@ -167,7 +169,9 @@ static Status list_lost(Rehearsal *r)
             TRY(RUN(receiver_of(m), "ROLLBACK TO probe; RELEASE probe"));
             TRY(is_lost ? loss_refuse(m, receiver_of(m), &(Doomed){.kind = DOOMED_OWN_OBJECT, .object = e->object})
                         : ST_OK);
-            TRY(is_lost ? script_append(m, &r->lost, *e) : ST_OK);
+            if (is_lost) {
+                TRY(script_append(m, &r->lost, *e));
+            }
         }
     }
     return ST_OK;

@@ -88,7 +88,9 @@ static Status rehearse_copies(Migration *m, const void *due)
     const Tables *tables = due;
     report_activity(m->report, "trying the new rows in the source", NULL, 0);
     for (const SourceTable *t = tables->v; t < tables->v + tables->n; t++) {
-        TRY(t->has_old_rows ? copy_in_rehearsal(m, t) : ST_OK);
+        if (t->has_old_rows) {
+            TRY(copy_in_rehearsal(m, t));
+        }
     }
     return ST_OK;
 }
@@ -121,12 +123,16 @@ static Status prepare_copies(Migration *m)
     bool has_been_followed = false;
     TRY(unpublish_broken_copies(m));
     TRY(tables_due(m, TABLE_NEW | TABLE_ALTERED, &due));
-    TRY(due.n > 0 ? admit_copies(m, &due) : ST_OK);
+    if (due.n > 0) {
+        TRY(admit_copies(m, &due));
+    }
     if (due.n == 0) {
         return ST_OK;
     }
     for (const SourceTable *t = due.v; t < due.v + due.n; t++) {
-        TRY(t->is_followed ? unpublish(m, t->name) : ST_OK);
+        if (t->is_followed) {
+            TRY(unpublish(m, t->name));
+        }
         has_been_followed |= t->is_followed || t->copied_version != NULL;
     }
     TRY(refresh_subscription(m));

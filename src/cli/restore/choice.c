@@ -67,7 +67,9 @@ static Status choose(Ctx *cx, Vfs *folder, const Series *series, const Restore *
         }
         chosen = better(chosen, e, r);
     }
-    TRY(chosen == NULL && r->history.v != 0 ? choose_in_ancestors(cx, series, r, exact_us, &chosen) : ST_OK);
+    if (chosen == NULL && r->history.v != 0) {
+        TRY(choose_in_ancestors(cx, series, r, exact_us, &chosen));
+    }
     if (chosen != NULL) {
         return series_open_files(cx, folder, chosen, out_files);
     }

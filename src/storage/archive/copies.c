@@ -127,7 +127,9 @@ bool copy_record_directory(Ctx *cx, Store *s)
 Status copy_check_node(Ctx *cx, Store *s)
 {
     Owner owner = OWNER_SELF;
-    TRY(s->wal->entries != NULL ? find_owner(cx, s, &owner) : ST_OK);
+    if (s->wal->entries != NULL) {
+        TRY(find_owner(cx, s, &owner));
+    }
     if (owner == OWNER_NONE) {
         (void)copy_record_directory(cx, s); /* the next call tries again */
     }

@@ -229,7 +229,9 @@ static Status look_for_changes(Ctx *cx, Round *r)
 static Status stay_attached(Ctx *cx, Round *r)
 {
     const Shipper *sh = r->shipper;
-    TRY(sh->attached == r->directory ? look_for_changes(cx, r) : ST_OK);
+    if (sh->attached == r->directory) {
+        TRY(look_for_changes(cx, r));
+    }
     return sh->attached != r->directory ? attach(cx, r) : ST_OK;
 }
 
@@ -255,7 +257,9 @@ static Status ship_keyring(Ctx *cx, Round *r)
     if (after.keyring > older.last) {
         TRY(put(cx, r, strbuf_str(&r->content)));
         /* It may be sealed by a master key that was replaced because it had leaked. */
-        TRY(older.last != 0 ? remove_unless_locked(cx, r, archive_name(&older).text) : ST_OK);
+        if (older.last != 0) {
+            TRY(remove_unless_locked(cx, r, archive_name(&older).text));
+        }
     }
     sh->keyring = sh->current;
     return round_finish_file(cx, r, after);

@@ -141,12 +141,16 @@ static Status describe_successors(Ctx *cx, Listing *l, const BackupLabel *label,
             continue;
         }
         TRY(read_lineage(cx, l, e->history));
-        TRY(may_succeed(&l->lineage, uuid, label) ? describe_one(cx, l, e->history, &other) : ST_OK);
+        if (may_succeed(&l->lineage, uuid, label)) {
+            TRY(describe_one(cx, l, e->history, &other));
+        }
         if (other.n_files > 0 && io_histories->n == 0) {
             TRY(describe_one(cx, l, label->history, &own));
             TRY(add_history(cx, io_histories, own));
         }
-        TRY(other.n_files > 0 ? add_history(cx, io_histories, other) : ST_OK);
+        if (other.n_files > 0) {
+            TRY(add_history(cx, io_histories, other));
+        }
     }
     return ST_OK;
 }

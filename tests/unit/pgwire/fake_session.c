@@ -8,7 +8,7 @@
 #include "auth/password.h"
 #include "base/try.h"
 #include "os/thread.h"
-#include "catalog/upgrade/upgrade.h"
+#include "catalog/upgrade/features.h"
 #include "fake_session.h"
 #include "session/engine/format.h"
 #include "replication/replication.h"
@@ -324,6 +324,12 @@ void engine_audit_refused_client(Engine *e, const AuditClient *client, Status st
 int engine_active_format(const Engine *e)
 {
     (void)e;
+    return CATALOG_FORMAT;
+}
+
+int feature_format(Feature feature)
+{
+    (void)feature;
     return CATALOG_FORMAT;
 }
 

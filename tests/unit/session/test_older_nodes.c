@@ -195,6 +195,9 @@ static const Oid KERNELS_OF_5[][2] = {
 static const Oid KERNELS_OF_6[][2] = {
 #include "kernels_of_format_6.inc"
 };
+static const Oid KERNELS_OF_7[][2] = {
+#include "kernels_of_format_7.inc"
+};
 
 static void compare_with_release(const Registry *r, int format, const Oid (*ranges)[2], size_t n)
 {
@@ -222,6 +225,7 @@ static void since_format_agrees_with_the_releases(void **state)
     compare_with_release(&q.engine->registry, 4, KERNELS_OF_4, ARRAY_LEN(KERNELS_OF_4));
     compare_with_release(&q.engine->registry, 5, KERNELS_OF_5, ARRAY_LEN(KERNELS_OF_5));
     compare_with_release(&q.engine->registry, 6, KERNELS_OF_6, ARRAY_LEN(KERNELS_OF_6));
+    compare_with_release(&q.engine->registry, 7, KERNELS_OF_7, ARRAY_LEN(KERNELS_OF_7));
     sql_close(&q);
 }
 
