@@ -66,6 +66,7 @@ static Status declare_parameter(PlParser *p, uint32_t i, uint32_t *io_outputs)
         return ctx_nomem(&p->s->cx, CAT_NAME_MAX);
     }
     TRY(pl_declare(p, number, &parameter->type, &var));
+    var->checks_domain = pl_has_record_domain(var);
     p->program->parameters[i] = var;
     if (parameter->name != NULL) {
         const Str names[] = {str_from(parameter->name)};

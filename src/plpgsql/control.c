@@ -34,7 +34,7 @@ static Status initialize(PlRun *run, const PlVar *var)
     }
     return var->type.domain != 0 && !pl_is_record(var)
                ? pl_assign(run, &target, &(PlValue){{.is_null = true}, &run->program->text})
-               : pl_check_variable(run, var);
+               : pl_check_variable(run, var, NULL);
 }
 
 static const PlHandler *find_handler(const PlRun *run, const PlStmt *block)

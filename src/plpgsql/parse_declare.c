@@ -352,7 +352,7 @@ static Status take_variable(PlParser *p, PlVar *var)
     var->is_constant = pl_accept(p, "constant");
     TRY(take_type(p, var));
     TRY(pl_accept(p, "collate") ? take_collation(p, var) : ST_OK);
-    var->checks_domain = var->shape != NULL && var->shape->composite != var->type.domain;
+    var->checks_domain = pl_has_record_domain(var);
     var->not_null = pl_accept(p, "not");
     TRY(var->not_null ? pl_expect(p, "null") : ST_OK);
     if (pl_accept(p, ":=") || pl_accept(p, "=") || pl_accept(p, "default")) {

@@ -63,6 +63,12 @@ static inline bool pl_is_record(const PlVar *v)
     return v->type.oid == OID_RECORD;
 }
 
+/* Returns whether the variable's type is a domain over a composite type. */
+static inline bool pl_has_record_domain(const PlVar *v)
+{
+    return v->shape != NULL && v->shape->composite != v->type.domain;
+}
+
 /* Returns whether the body's SQL may name this field of the record (PlVar.uses). */
 bool pl_names_field(const PlVar *var, const char *field);
 

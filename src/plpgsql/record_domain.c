@@ -35,20 +35,28 @@ Status pl_check_record(PlRun *run, const ValueType *domain, Oid base, const Valu
     return st;
 }
 
-Status pl_check_variable(PlRun *run, const PlVar *var)
+Status pl_check_variable(PlRun *run, const PlVar *var, const ExprParam *values)
+{
+    if (LIKELY(!var->checks_domain)) {
+        return ST_OK;
+    }
+    const PlShape *shape = pl_declared_shape(run, var);
+    return pl_check_record(run, &var->type, shape->composite, shape->types, values, shape->n);
+}
+
+Status pl_check_field(PlRun *run, const PlVar *var, uint32_t field, ExprParam *io_value)
 {
     PlVariable *record = pl_variable(run, var);
+    const PlShape *shape = record->shape;
     ExprParam *values = NULL;
     if (LIKELY(!var->checks_domain)) {
         return ST_OK;
     }
-    const PlShape *shape = record->shape;
-    if (!record->cell.v.is_null) {
-        PL_SCRATCH_OR_RETURN(run, values, shape->n);
-    }
-    for (uint32_t i = 0; values != NULL && i < shape->n; i++) {
+    TRY(pl_keep(run, &shape->types[field], io_value));
+    PL_SCRATCH_OR_RETURN(run, values, shape->n);
+    for (uint32_t i = 0; i < shape->n; i++) {
         TRY(pl_cell_read(run, &record->fields[i], &shape->types[i]));
-        values[i] = record->fields[i].v;
+        values[i] = i == field ? *io_value : record->fields[i].v;
     }
     return pl_check_record(run, &var->type, shape->composite, shape->types, values, shape->n);
 }

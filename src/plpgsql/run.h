@@ -408,8 +408,13 @@ STATUS pl_eval_row(PlRun *run, const PlExpr *expr, PlValue *out_value, PlRow *ou
  */
 STATUS pl_check_record(PlRun *run, const ValueType *domain, Oid base, const ValueType *types, const ExprParam *values,
                        uint32_t n);
-/* Checks the value that a variable has against its domain, if it has PlVar.checks_domain. */
-STATUS pl_check_variable(PlRun *run, const PlVar *var);
+/*
+ * Checks the fields that a variable is about to get against its domain, if it has PlVar.checks_domain. `values` is NULL
+ * for the null record.
+ */
+STATUS pl_check_variable(PlRun *run, const PlVar *var, const ExprParam *values);
+/* Makes the same check for a variable that is about to get one field. The value may be replaced by a copy. */
+STATUS pl_check_field(PlRun *run, const PlVar *var, uint32_t field, ExprParam *io_value);
 
 /* used_fields.c */
 
@@ -471,14 +476,20 @@ STATUS pl_eval_text(PlRun *run, const PlExpr *expr, Str *out_text);
 /* Converts a value to the type `to` by a bound conversion. It is the slow path of pl_convert. */
 STATUS pl_convert_slowly(PlRun *run, const PlValue *value, const ValueType *to, ExprParam *out);
 
-/* Converts a value to the type `to` as an assignment does. The result is valid until the next conversion. */
-static inline Status pl_convert(PlRun *run, const PlValue *value, const ValueType *to, ExprParam *out)
+/* Returns whether a value can be assigned to the type `to` as it is. */
+static inline bool pl_fits(const PlValue *value, const ValueType *to)
 {
     const ValueType *from = value->type;
     const bool fits = from == to || (from->oid == to->oid && from->phys == to->phys && from->scale == to->scale &&
                                      (to->typmod == -1 || to->typmod == from->typmod) &&
                                      (to->domain == 0 || to->domain == from->domain));
-    if (fits || (value->v.is_null && to->domain == 0)) {
+    return fits || (value->v.is_null && to->domain == 0);
+}
+
+/* Converts a value to the type `to` as an assignment does. The result is valid until the next conversion. */
+static inline Status pl_convert(PlRun *run, const PlValue *value, const ValueType *to, ExprParam *out)
+{
+    if (pl_fits(value, to)) {
         *out = value->v;
         return ST_OK;
     }

@@ -216,24 +216,51 @@ static PlValue value_at(const PlRun *run, const PlRow *row, uint32_t i)
     return i < row->n ? (PlValue){row->values[i], &row->types[i]} : (PlValue){{.is_null = true}, &run->program->text};
 }
 
+/* Converts the values of a row to the fields of `shape`. *out_values is scratch memory. */
+static Status convert_row(PlRun *run, const PlVar *var, const PlShape *shape, const PlRow *row, ExprParam **out_values)
+{
+    ExprParam *values = NULL;
+    PL_SCRATCH_OR_RETURN(run, values, shape->n);
+    for (uint32_t i = 0; i < shape->n; i++) {
+        const PlValue value = value_at(run, row, i);
+        values[i] = value.v;
+        /* The columns of a query become a record as they are: an outer join may have made a domain's value NULL. */
+        if ((var->shape != NULL || !value.v.is_null) && !pl_fits(&value, &shape->types[i])) {
+            TRY(pl_convert_slowly(run, &value, &shape->types[i], &values[i]));
+            TRY(pl_keep(run, &shape->types[i], &values[i]));
+        }
+    }
+    *out_values = values;
+    return ST_OK;
+}
+
+/* The variable keeps its value if a conversion or its domain refuses the row. */
 static Status store_row(PlRun *run, const PlVar *var, const PlRow *row)
 {
     PlVariable *record = pl_variable(run, var);
     const PlShape *shape = var->shape != NULL ? pl_declared_shape(run, var) : row->shape;
+    ExprParam *values = NULL;
     ASSERT(shape != NULL);
+    const ArenaMark mark = arena_mark(run->s->cx.arena); /* A loop assigns all its rows within one statement. */
+    TRY(convert_row(run, var, shape, row, &values));
+    TRY(pl_check_variable(run, var, values));
     TRY(shape != record->shape ? pl_set_shape(run, record, shape) : ST_OK);
     note_assigned(record);
     pl_forget_stored_row(record);
     for (uint32_t i = 0; i < shape->n; i++) {
-        const PlValue value = value_at(run, row, i);
-        /* The columns of a query become a record as they are: an outer join may have made a domain's value NULL. */
-        if (var->shape == NULL && value.v.is_null) {
-            record->fields[i].v = value.v;
-            continue;
-        }
-        TRY(store(run, &record->fields[i], &shape->types[i], &value));
+        TRY(pl_cell_set(run, &record->fields[i], &shape->types[i], &values[i]));
     }
-    return pl_check_variable(run, var);
+    arena_rewind(run->s->cx.arena, mark);
+    return ST_OK;
+}
+
+/* `value` has the field's type. */
+static Status store_field(PlRun *run, const PlVar *var, uint32_t field, ExprParam value)
+{
+    PlVariable *record = pl_variable(run, var);
+    TRY(pl_check_field(run, var, field, &value));
+    note_assigned(record);
+    return pl_cell_set(run, &record->fields[field], &record->shape->types[field], &value);
 }
 
 /* `row` is set if the value is a record that is not NULL, or has a composite type. */
@@ -241,8 +268,8 @@ static Status store_record(PlRun *run, const PlVar *var, const PlValue *value, c
 {
     if (value->v.is_null) {
         TRY(check_not_null(run, var, true));
-        TRY(pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? pl_declared_shape(run, var) : row->shape));
-        return pl_check_variable(run, var);
+        TRY(pl_check_variable(run, var, NULL));
+        return pl_set_shape(run, pl_variable(run, var), var->shape != NULL ? pl_declared_shape(run, var) : row->shape);
     }
     if (value->type->oid == OID_RECORD) {
         return store_row(run, var, row);
@@ -265,9 +292,9 @@ Status pl_assign(PlRun *run, const PlTarget *target, const PlValue *value)
     if (target->field != NULL) {
         uint32_t field = 0;
         TRY(find_assigned_field(run, target, &field));
-        TRY(store(run, &variable->fields[field], &variable->shape->types[field], value));
-        note_assigned(variable);
-        return pl_check_variable(run, var);
+        ExprParam converted;
+        TRY(pl_convert(run, value, &variable->shape->types[field], &converted));
+        return store_field(run, var, field, converted);
     }
     if (pl_is_record(var)) {
         PlRow row = {0};
@@ -321,10 +348,9 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
         uint32_t field = 0;
         TRY(find_assigned_field(run, target, &field));
         const ValueType *type = &variable->shape->types[field];
-        TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, &variable->fields[field], &value));
-        note_assigned(variable);
-        TRY(pl_cell_set(run, &variable->fields[field], type, &value.v));
-        return pl_check_variable(run, var);
+        PlCell *edited = var->checks_domain ? NULL : &variable->fields[field]; /* in place, so before any check */
+        TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, edited, &value));
+        return store_field(run, var, field, value.v);
     }
     if (part != NULL) {
         return err_set(&run->s->error, ST_DATATYPE_MISMATCH,
