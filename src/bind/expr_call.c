@@ -670,6 +670,8 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
         /* json_populate_record and its set read fields as their base types. */
         return bind_domain(b, *out, &(*out)->type, EXPR_FORM_CAST_IMPLICIT, call->location, out);
     }
+    /* In FROM, a column definition list checks the fields. */
+    TRY(s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_json_check_populated(b, out) : ST_OK);
     return place_record_call(b, s, o, out);
 }
 

@@ -445,50 +445,62 @@ static Status refuse_definitions(Binder *b, const ValueType *first, uint32_t n_c
                                     : "only allowed for functions returning \"record\"");
 }
 
-/* Makes reading the record *io fail unless it has n fields. */
-static Status require_width(Binder *b, uint32_t n, const Expr **io)
+/* Makes reading the record *io fail unless it has the number of fields and the composite types of `columns`. */
+static Status require_like(Binder *b, const ColumnVec *columns, const Expr **io)
 {
-    const ValueType int4 = value_type_of(OID_INT4);
-    const int32_t width = (int32_t)n;
     const Expr *args[2] = {*io};
-    if (b->notes != NULL || !record_fields_are_active(b)) {
-        return ST_OK;
+    ExprVec nulls = {0};
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const Expr *null = NULL;
+        TRY(expr_const_null(&b->c.b, &columns->v[i].type, &null));
+        TRY(PUSH(b, &nulls, null));
     }
-    TRY(expr_const(&b->c.b, &int4, &width, -1, &args[1]));
-    return bind_call(b, "rustdb_record_of_width", args, ARRAY_LEN(args), (*io)->location, io);
+    TRY(expr_row(&b->c.b, nulls.v, NULL, nulls.n, -1, &args[1]));
+    return bind_call(b, "rustdb_record_like", args, ARRAY_LEN(args), (*io)->location, io);
 }
 
-/* Records of a built-in function. Reading a field checks its type, and a coercion then applies its modifier and domain. */
+/* Reading a field checks its type, and a coercion then applies its modifier and domain. */
+static Status open_as_defined(Binder *b, const ColumnVec *columns, const Expr **io)
+{
+    const bool is_checked = record_fields_are_active(b);
+    const int32_t at = (*io)->location;
+    BIND_VEC(const char *) names = {0};
+    ExprVec fields = {0};
+    TRY(is_checked ? require_like(b, columns, io) : ST_OK);
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const ValueType *type = &columns->v[i].type;
+        ValueType stored = value_type_of(type->oid);
+        const Expr *field = NULL;
+        stored.domain = is_checked && type_is_composite_or_array(type) ? type->domain : 0;
+        TRY(expr_field(&b->c.b, *io, i, &stored, at, &field));
+        TRY(type_holds_records(type->oid) && !is_checked ? coerce_cast(&b->c, field, type, at, &field)
+                                                         : record_fields_check(b, type, at, &field));
+        TRY(PUSH(b, &names, columns->v[i].name));
+        TRY(PUSH(b, &fields, field));
+    }
+    return bind_record(b, fields.v, names.v, fields.n, at, io);
+}
+
+/* Records of a built-in function, with a column definition list. */
 static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, const AstList *defs)
 {
     OpenedRows rows = {.call = e, .value = {.type = e->type, .name = "value"}};
-    BIND_VEC(const char *) names = {0};
-    ExprVec fields = {0};
+    ColumnVec columns = {0};
     TRY(bind_require_format(b, "a column definition list for this function"));
     TRY(bind_check_width(b, defs->count));
     TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
     TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));
-    TRY(require_width(b, defs->count, &rows.record));
     for (uint32_t i = 0; i < defs->count; i++) {
         const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
         LogicalColumn column = {.name = def->name.p};
-        const Expr *field = NULL;
         TRY(bind_type_name(b, def->type, &column.type));
-        if (b->notes != NULL) {
-            TRY(function_column(b, s, f, column));
-            continue;
-        }
-        const ValueType stored = value_type_of(column.type.oid);
-        TRY(expr_field(&b->c.b, rows.record, i, &stored, e->location, &field));
-        TRY(coerce_cast(&b->c, field, &column.type, def->node.location, &field));
-        TRY(PUSH(b, &names, column.name));
-        TRY(PUSH(b, &fields, field));
+        TRY(b->notes != NULL ? function_column(b, s, f, column) : PUSH(b, &columns, column));
     }
     if (b->notes != NULL) {
         TRY(PUSH(b, &f->widths, defs->count));
         return PUSH(b, &f->calls, e);
     }
-    TRY(bind_record(b, fields.v, names.v, fields.n, e->location, &rows.record));
+    TRY(open_as_defined(b, &columns, &rows.record));
     return opened_member(b, f, &rows);
 }
 

@@ -5,6 +5,7 @@
  * a record of NULLs with names, which tells the function what to make.
  */
 #include "bind/json/json.h"
+#include "bind/record_fields.h"
 
 typedef struct Source {
     const Expr *base;
@@ -54,11 +55,7 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
             TRY(json_read_interval(b, fields[i], &s->types[i], &fields[i]));
             continue;
         }
-        if (type_is_composite_or_array(&s->types[i])) {
-            TRY(bind_domain(b, fields[i], &s->types[i], EXPR_FORM_CAST_IMPLICIT, location, &fields[i]));
-        }
-        TRY(coerce_expr(&b->c, fields[i], &s->types[i], COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, location,
-                        &fields[i]));
+        TRY(record_fields_check(b, &s->types[i], location, &fields[i]));
     }
     return bind_record(b, fields, bind_record_names(b, s->base), n, location, out);
 }
@@ -133,4 +130,56 @@ Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *d
     Source src = {.set = kind % 2 != 0, .given = kind < 4 ? OID_JSON : OID_JSONB};
     TRY(source_of(b, s, call, defs, populate, &src));
     return rows_of(b, s, &src, call->node.location, out);
+}
+
+/* ---- filling a record that has no composite type ---- */
+
+static bool populates(const Expr *call)
+{
+    enum { JSON_RECORD = 3960, JSON_RECORDSET = 3961, JSONB_RECORD = 3209, JSONB_RECORDSET = 3475 };
+    const FnRow *fn = call->kind == EXPR_CALL || call->kind == EXPR_SET ? call->u.call->call.fn : NULL;
+    const Oid oid = fn != NULL ? fn->oid : 0;
+    return oid == JSON_RECORD || oid == JSON_RECORDSET || oid == JSONB_RECORD || oid == JSONB_RECORDSET;
+}
+
+static bool needs_check(const ValueType *type)
+{
+    return type->typmod >= 0 || type->domain != 0;
+}
+
+static Status checked_field(Binder *b, const Expr *call, const RecordFields *base, uint32_t i, const Expr **out)
+{
+    const ValueType *type = &base->types[i];
+    ValueType read, wanted;
+    if (!needs_check(type)) {
+        return expr_field(&b->c.b, call, i, type, call->location, out);
+    }
+    read = value_type_of(type->oid);
+    read.domain = type_is_composite_or_array(type) ? type->domain : 0;
+    TRY(bind_value_type(b, type_declared(type), type->domain != 0 ? -1 : type->typmod, &wanted));
+    TRY(expr_field(&b->c.b, call, i, &read, call->location, out));
+    return record_fields_check(b, &wanted, call->location, out);
+}
+
+Status bind_json_check_populated(Binder *b, const Expr **io)
+{
+    const Expr *call = *io;
+    const RecordFields *base = NULL;
+    ExprVec fields = {0};
+    bool is_needed = false;
+    TRY(b->notes == NULL && populates(call) ? record_fields_of(b, call->args[0], &base) : ST_OK);
+    for (uint32_t i = 0; base != NULL && i < base->n; i++) {
+        is_needed |= needs_check(&base->types[i]);
+    }
+    if (!is_needed) {
+        return ST_OK;
+    }
+    TRY(call->kind == EXPR_CALL ? bind_evaluate_once(b, &call) : ST_OK);
+    for (uint32_t i = 0; i < base->n; i++) {
+        const Expr *field = NULL;
+        TRY(checked_field(b, call, base, i, &field));
+        TRY(PUSH(b, &fields, field));
+    }
+    TRY(bind_record(b, fields.v, base->names, fields.n, call->location, io));
+    return bind_record_guard(b, call, io);
 }

@@ -110,3 +110,9 @@ Status record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to
     }
     return new_fields(b, first->n, types, first->names, &b->owners.v[to].fields);
 }
+
+Status record_fields_check(Binder *b, const ValueType *type, int32_t location, const Expr **io)
+{
+    TRY(type_is_composite_or_array(type) ? bind_domain(b, *io, type, EXPR_FORM_CAST_IMPLICIT, location, io) : ST_OK);
+    return coerce_expr(&b->c, *io, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, location, io);
+}

@@ -25,6 +25,9 @@ void record_fields_pass(Binder *b, ColumnId from, ColumnId to);
  */
 STATUS record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to);
 
+/* Applies the modifier and the domains of `type` to the field *io, which has been read as its base type. */
+STATUS record_fields_check(Binder *b, const ValueType *type, int32_t location, const Expr **io);
+
 /* Makes the names of the n fields of ROW(...), which are f1, f2 and so on. */
 STATUS record_fields_number(const Binder *b, uint32_t n, const char *const **out_names);
 

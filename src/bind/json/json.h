@@ -119,4 +119,10 @@ STATUS json_cast_parts(Binder *b, const Expr **io);
  */
 STATUS json_cast_distinct(Binder *b, const Expr **io_call);
 
+/*
+ * If *io calls json_populate_record or its like on a record without a composite type, applies the modifiers and domains
+ * of that record's fields, which the value itself does not tell the function.
+ */
+STATUS bind_json_check_populated(Binder *b, const Expr **io);
+
 #endif

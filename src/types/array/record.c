@@ -581,19 +581,34 @@ KERNEL2(k_image_ne, StrView, StrView, uint8_t, FAIL_IF(are_identical(fx, &a, &b,
 
 /* ---- column definition lists ---- */
 
-static Status check_width(FnCtx *fx, const StrView *record, int32_t wanted)
+static Status unlike(FnCtx *fx)
 {
-    const uint32_t n = record_walk(record).left;
-    if (n == (uint32_t)wanted) {
-        return ST_OK;
-    }
-    const Status st = err_set(fx->cx->err, ST_DATATYPE_MISMATCH, "function return row and query-specified return row do not match");
-    err_detail(fx->cx->err, "Returned row contains %u attribute%s, but query expects %d.", n, n == 1 ? "" : "s", wanted);
-    return st;
+    return err_set(fx->cx->err, ST_DATATYPE_MISMATCH, "function return row and query-specified return row do not match");
 }
-KERNEL2(k_of_width, StrView, int32_t, StrView, FAIL_IF(check_width(fx, &a, b)); r = a;)
 
-KERNEL_LIST(record_kernel_list, K("rustdb_record_of_width", k_of_width), K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
+/* Checks what record_field cannot: the number of fields, and which composite type each has. */
+static Status check_like(FnCtx *fx, const StrView *record, const StrView *model)
+{
+    RecordWalk given = record_walk(record), wanted = record_walk(model);
+    RecordField has, wants;
+    if (given.left != wanted.left) {
+        const Status st = unlike(fx);
+        err_detail(fx->cx->err, "Returned row contains %u attribute%s, but query expects %u.", given.left,
+                   given.left == 1 ? "" : "s", wanted.left);
+        return st;
+    }
+    for (uint32_t i = 1; record_next(&given, &has) && record_next(&wanted, &wants); i++) {
+        if (!has.is_null && type_is_composite_or_array(&wants.type) && has.type.domain != wants.type.domain) {
+            const Status st = unlike(fx);
+            err_detail(fx->cx->err, "Returned attribute %u does not have the composite type that the query expects.", i);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+KERNEL2(k_like, StrView, StrView, StrView, FAIL_IF(check_like(fx, &a, &b)); r = a;)
+
+KERNEL_LIST(record_kernel_list, K("rustdb_record_like", k_like), K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
             K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp),
             K("record_image_eq", k_image_eq, .since_format = 5),
             K("record_image_ne", k_image_ne, .since_format = 7))
