@@ -3,7 +3,7 @@ import re
 from collections.abc import Callable, Iterator
 
 from hunt.grammar import (calls, changes, collated, dependent, expressions, extremes, guards, idioms, lookups, matrix,
-                          pages, shapes, uneven)
+                          pages, records, shapes, uneven)
 from hunt.grammar.columns import digest
 from hunt.grammar.dice import Dice
 from hunt.grammar.queries import Queries
@@ -17,10 +17,12 @@ READS: dict[str, Callable[[Queries], str]] = {
     "guards": guards.guards, "effects": guards.effects, "extremes": extremes.extremes, "locks": shapes.locks,
     "idioms": idioms.idioms, "nullable": shapes.nullable, "uneven": uneven.uneven, "calls": calls.calls,
     "pages": pages.pages, "dependent": dependent.dependent, "collated": collated.collated,
+    "records": records.records,
 }
 FAMILIES = {"general": 14, "scans": 6, "joins": 8, "rescans": 8, "surprises": 8, "orders": 10, "nearest": 3,
             "lookups": 22, "guards": 16, "effects": 5, "extremes": 2, "locks": 2, "idioms": 32,
-            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10, "dependent": 12, "collated": 6}
+            "changes": 10, "nullable": 7, "uneven": 2, "calls": 7, "pages": 10, "dependent": 12, "collated": 6,
+            "records": 6}
 # Each setting has its probability and its values.
 SERVER_SETTINGS = {"buffer_pool_size": (.3, ["2MB", "8MB"]), "freeze_after": (.2, ["0"])}
 SETTINGS = {
@@ -49,7 +51,7 @@ SWITCHING_MORE = [(f"debug_threshold_divisor={divisor}", f"debug_estimate_scale=
 CHANGE_FORMS = ["plain"] * 5 + ["prepared"] * 2
 READ_FORMS = CHANGE_FORMS * 3 + "cursor cursor scroll explained view insert plpgsql sql atomic".split()
 PRELUDE = [sides("create extension vector"), "create role tenant", *expressions.FUNCTIONS, *guards.FUNCTIONS,
-           *extremes.FUNCTIONS, *changes.FUNCTIONS, *calls.FUNCTIONS]
+           *extremes.FUNCTIONS, *changes.FUNCTIONS, *calls.FUNCTIONS, *records.TYPES]
 
 
 def turned_off(methods: str) -> tuple[str, ...]:
