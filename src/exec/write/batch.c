@@ -122,6 +122,24 @@ static STATUS open_view(Op *op, Batch *b, uint32_t rows)
     return ST_OK;
 }
 
+/* Release 0.3 kept a key whose index went with a dropped INCLUDE column. Such a key cannot be enforced. */
+static STATUS refuse_key_without_index(Ctx *cx, const CatRelation *rel)
+{
+    for (const CatConstraint *c = rel->constraints; c < rel->constraints + rel->n_constraints; c++) {
+        bool lacks_index = c->type == 'p' || c->type == 'u';
+        for (uint16_t x = 0; lacks_index && x < rel->n_indexes; x++) {
+            lacks_index = rel->indexes[x].oid != c->index;
+        }
+        if (lacks_index) {
+            (void)err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                          "constraint \"%s\" of table \"%s\" has no index, and cannot be enforced", c->name, rel->name);
+            err_hint(cx->err, "Drop the constraint, delete any duplicates, and add it again.");
+            return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+        }
+    }
+    return ST_OK;
+}
+
 STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
                   const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out)
 {
@@ -141,6 +159,9 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     arena_init(&out->arena, &op->exec->budget, rows == 1 ? ONE_ROW_ARENA_BYTES : BATCH_ARENA_BYTES);
     if (w->rel->publishing != NULL && kind != LOGICAL_INSERT) {
         TRY(catalog_may_publish(op->exec->cx, w->rel, kind == LOGICAL_UPDATE ? PUBLISH_UPDATE : PUBLISH_DELETE));
+    }
+    if (kind != LOGICAL_DELETE && w->rel->table != NULL && w->rel->n_constraints > 0) {
+        TRY(refuse_key_without_index(op->exec->cx, w->rel));
     }
     out->found = ARENA_ARRAY(a, uint16_t, rows);
     out->done = ARENA_ARRAY(a, uint16_t, rows);

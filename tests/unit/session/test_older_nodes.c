@@ -4,6 +4,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/upgrade/functions.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "session/core.h"
 #include "session/engine/engine_int.h"
 #include "sql_fixture.h"
 #include "types/srf.h"
@@ -183,6 +184,35 @@ static void named_text_is_bound_by_the_upgrade(void **state)
     sql_close(&q);
 }
 
+/* `arg` has the OIDs of a table and of its key. */
+static Status lose_index(void *arg, Ctx *cx, CatView *v)
+{
+    const Oid *oids = arg;
+    return catalog_set_constraint(cx, v, oids[0], oids[1], pg_constraint_conindid, cat_oid(oids[1]));
+}
+
+static void a_key_without_its_index_admits_no_row(void **state)
+{
+    Sql q;
+    Ctx cx;
+    Error err;
+    char *rest;
+    (void)state;
+    sql_open(&q);
+    err_clear(&err);
+    ctx_init(&cx, &err, &q.engine->budget, NULL);
+    expect(&q, "CREATE TABLE t (k int CONSTRAINT t_key UNIQUE); INSERT INTO t VALUES (1), (2)", "INSERT");
+    Oid oids[2] = {
+        (Oid)strtoul(sql_answer(&q, "SELECT conrelid, oid FROM pg_constraint WHERE conname = 't_key'"), &rest, 10)};
+    oids[1] = (Oid)strtoul(rest + 1, NULL, 10);
+    assert_int_equal(engine_transact_in(&cx, q.engine, q.session->view.database, lose_index, oids), ST_OK);
+    expect(&q, "INSERT INTO t VALUES (3)", "ERROR 55000");
+    expect(&q, "UPDATE t SET k = k + 2", "ERROR 55000");
+    expect(&q, "DELETE FROM t WHERE k = 2", "DELETE 1");
+    expect(&q, "ALTER TABLE t DROP CONSTRAINT t_key, ADD UNIQUE (k); INSERT INTO t VALUES (3)", "INSERT");
+    sql_close(&q);
+}
+
 static const Oid KERNELS_OF_3[][2] = {
 #include "kernels_of_format_3.inc"
 };
@@ -232,6 +262,7 @@ static void since_format_agrees_with_the_releases(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(newer_sql_waits_for_the_format),
+                                       cmocka_unit_test(a_key_without_its_index_admits_no_row),
                                        cmocka_unit_test(since_format_agrees_with_the_releases),
                                        cmocka_unit_test(views_wait_for_forms_that_changes_store_by_names),
                                        cmocka_unit_test(only_an_older_operator_is_found_without_its_name),
