@@ -42,7 +42,11 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
         columns[i].attribute = 0;
         attributes[i] = cte->columns.v[i].id;
         TRY(bind_new_column(b, s, item, columns[i].name, &columns[i].id));
-        record_fields_pass(b, attributes[i], columns[i].id);
+        if (cte->is_working) {
+            TRY(record_fields_pass_to_step(b, attributes[i], columns[i].id));
+        } else {
+            record_fields_pass(b, attributes[i], columns[i].id);
+        }
         names[i] = (RangeColumn){.name = columns[i].name};
         if (!cte->is_working && !cte->recursive) { /* RowDescription names the origin, as through a subquery */
             names[i].table = cte->columns.v[i].table;

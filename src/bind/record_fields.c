@@ -90,9 +90,9 @@ void record_fields_pass(Binder *b, ColumnId from, ColumnId to)
     b->owners.v[to].fields = record_fields_are_active(b) ? b->owners.v[from].fields : NULL;
 }
 
-Status record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to)
+/* Gives the column `to` what `first` and `second` have in common. `second` is NULL if it may be any record. */
+static Status give_common_fields(Binder *b, const RecordFields *first, const RecordFields *second, ColumnId to)
 {
-    const RecordFields *first = b->owners.v[left].fields, *second = b->owners.v[right].fields;
     if (first == NULL || (second != NULL && second->n < first->n) || !record_fields_are_active(b)) {
         return ST_OK;
     }
@@ -104,7 +104,10 @@ Status record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to
         if (other == NULL || other->typmod != types[i].typmod) {
             types[i].typmod = -1;
         }
-        if ((other == NULL || other->domain != types[i].domain) && !type_is_composite_or_array(&types[i])) {
+        if (other == NULL || other->domain != types[i].domain) {
+            if (type_is_composite_or_array(&types[i])) {
+                return ST_OK; /* A value does not tell its composite type, so reading the field could not check it. */
+            }
             types[i].domain = 0;
         }
     }
@@ -115,4 +118,14 @@ Status record_fields_check(Binder *b, const ValueType *type, int32_t location, c
 {
     TRY(type_is_composite_or_array(type) ? bind_domain(b, *io, type, EXPR_FORM_CAST_IMPLICIT, location, io) : ST_OK);
     return coerce_expr(&b->c, *io, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, location, io);
+}
+
+Status record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to)
+{
+    return give_common_fields(b, b->owners.v[left].fields, b->owners.v[right].fields, to);
+}
+
+Status record_fields_pass_to_step(Binder *b, ColumnId from, ColumnId to)
+{
+    return give_common_fields(b, b->owners.v[from].fields, NULL, to);
 }

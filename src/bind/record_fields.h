@@ -21,12 +21,15 @@ void record_fields_pass(Binder *b, ColumnId from, ColumnId to);
 
 /*
  * Gives the column `to`, which has the values of both `left` and `right`, the fields of `left`, as PostgreSQL does. They
- * stay unknown if `right` lacks one of them.
+ * stay unknown if `right` lacks one of them, or may have another composite type in one.
  */
 STATUS record_fields_unite(Binder *b, ColumnId left, ColumnId right, ColumnId to);
 
 /* Applies the modifier and the domains of `type` to the field *io, which has been read as its base type. */
 STATUS record_fields_check(Binder *b, const ValueType *type, int32_t location, const Expr **io);
+
+/* As record_fields_unite, for the working table of a recursive query, whose step has not been bound yet. */
+STATUS record_fields_pass_to_step(Binder *b, ColumnId from, ColumnId to);
 
 /* Makes the names of the n fields of ROW(...), which are f1, f2 and so on. */
 STATUS record_fields_number(const Binder *b, uint32_t n, const char *const **out_names);
