@@ -18,16 +18,34 @@ bool equal_values_are_same(const ValueType *t)
     return t->oid == OID_BYTEA || type_is_enum(t->oid) || (is_text && collator_is_deterministic(t->collator));
 }
 
-static bool is_comparison(const Expr *e)
+static bool is_operator_among(const Expr *e, const char *const *names, size_t n)
 {
-    static const char *const names[] = {"=", "<>", "<", "<=", ">", ">="};
     const OperRow *op = e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL ? oper_by_oid(e->u.call->oper) : NULL;
-    for (uint32_t i = 0; op != NULL && i < ARRAY_LEN(names); i++) {
+    for (size_t i = 0; op != NULL && i < n; i++) {
         if (strcmp(op->name, names[i]) == 0) {
             return true;
         }
     }
-    return e->kind == EXPR_NULL_TEST;
+    return false;
+}
+
+/* Returns how many of the node's first operands can be replaced by equal values without changing its result. */
+static uint32_t count_compared_operands(const Expr *e)
+{
+    static const char *const comparisons[] = {"=", "<>", "<", "<=", ">", ">="};
+    static const char *const containments[] = {"@>", "<@", "&&"}, *const key_tests[] = {"?", "?|", "?&"};
+    if (e->kind == EXPR_NULL_TEST || is_operator_among(e, comparisons, ARRAY_LEN(comparisons))) {
+        return e->nargs;
+    }
+    if (e->kind != EXPR_CALL || e->nargs != 2) {
+        return 0;
+    }
+    const Oid type = e->args[0]->type.oid;
+    const bool compares_members = type == e->args[1]->type.oid && (type == OID_JSONB || type_element(type) != 0);
+    if (compares_members && is_operator_among(e, containments, ARRAY_LEN(containments))) {
+        return 2;
+    }
+    return type == OID_JSONB && is_operator_among(e, key_tests, ARRAY_LEN(key_tests)) ? 1 : 0;
 }
 
 /* Does the operand compare as its argument does? */
@@ -49,8 +67,7 @@ static ExprVisit find_other_use(void *arg, const Expr *e)
         return EXPR_DESCEND;
     }
     s->found |= e->kind == EXPR_SUBLINK && build_is_correlated(e);
-    const uint32_t n = is_comparison(e) ? 0 : e->nargs;
-    for (uint32_t i = 0; i < n && !s->found; i++) {
+    for (uint32_t i = count_compared_operands(e); i < e->nargs && !s->found; i++) {
         const Expr *operand = e->args[i];
         while (operand != NULL && !s->found) {
             bool same = false;
