@@ -32,11 +32,22 @@ static Str parent_of(Str path)
     return (Str){path.p, slash != NULL ? (size_t)(slash - path.p) + 1 : 0};
 }
 
+/* Returns whether nothing lies above a folder: it is the root, the working directory or a bucket. */
+static bool is_top(Str folder)
+{
+    return folder.len <= 1 || str_eq(parent_of(folder), STR_LIT("s3://"));
+}
+
+static bool holds(Str folder, Str path)
+{
+    return path.p != NULL && path.len >= folder.len && memcmp(path.p, folder.p, folder.len) == 0;
+}
+
 /* Returns the folder of a file without the folders of its partition, such as year=2026/ or 2026/01/. */
 static Str above_partitions(const char *path)
 {
     Str folder = parent_of(str_from(path));
-    while (folder.len > 1) {
+    while (!is_top(folder)) {
         const Str parent = parent_of(folder);
         const char *name = path + parent.len;
         if (name[strcspn(name, "=/")] != '=' && name[strspn(name, "0123456789-")] != '/') {
@@ -88,20 +99,30 @@ static Status refuse_folder(StoreAccess *a, Arena *arena, Str folder)
     return ST_OK;
 }
 
+/* Searches a folder and those above it, up to one that holds `searched`, whose p may be NULL. */
+static Status refuse_folders(StoreAccess *a, Arena *arena, Str folder, Str searched)
+{
+    /* The folders of Hudi's partitions, and those over which the others spread their files, can have any name. */
+    while (!holds(folder, searched)) {
+        TRY(refuse_folder(a, arena, folder));
+        if (is_top(folder)) {
+            break;
+        }
+        folder = parent_of(folder);
+    }
+    return ST_OK;
+}
+
 Status lake_table_refuse(StoreAccess *a, Arena *arena, const StoredFiles *files)
 {
-    Str searched[2] = {STR_LIT("?"), STR_LIT("?")}; /* no folder has this name */
+    Str searched = {0};
     for (size_t i = 0; i < files->n; i++) {
-        if (!ends_with(files->v[i].path, ".parquet")) {
-            continue;
-        }
-        /* Iceberg keeps its files in data/, and Delta Lake may spread them over folders with random names. */
-        const Str folder = above_partitions(files->v[i].path), roots[2] = {folder, parent_of(folder)};
-        for (size_t k = 0; k < ARRAY_LEN(roots); k++) {
-            if (!str_eq(roots[k], searched[k]) && !str_eq(roots[k], STR_LIT("s3://"))) {
-                searched[k] = roots[k];
-                TRY(refuse_folder(a, arena, roots[k]));
-            }
+        const char *path = files->v[i].path;
+        if (ends_with(path, ".parquet")) {
+            /* A table can be named like a partition, but searching all partitions would take three requests each. */
+            const Str folder = searched.p == NULL ? parent_of(str_from(path)) : above_partitions(path);
+            TRY(refuse_folders(a, arena, folder, searched));
+            searched = folder;
         }
     }
     return ST_OK;

@@ -147,7 +147,8 @@ def folders_and_patterns_make_one_table():
     fails("42804", f"SELECT * FROM {every}", "set/other", "1.parquet")
     for kind, log, data in [("Delta", "_delta_log/0.json", "a"), ("Hudi", ".hoodie/hoodie.properties", "2026/01/a"),
                             ("Iceberg", "metadata/v1.metadata.json", "data/day=1/a"),
-                            ("none", "metadata/notes.txt", "a")]:
+                            ("deep/Hudi", ".hoodie/hoodie.properties", "americas/brazil/recife/a"),
+                            ("2026", "_delta_log/0.json", "a"), ("none", "metadata/notes.txt", "a")]:
         write(f"{kind}/{data}.parquet", "SELECT 1 AS id")
         (folder / kind / log).parent.mkdir()
         (folder / kind / log).write_text("{}")
