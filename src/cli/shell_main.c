@@ -60,7 +60,7 @@ const Command shell_command = {
         "With -c, -f or input that is no terminal the exit status is 1 when a statement failed, 3 when ON_ERROR_STOP\n"
         "(-v ON_ERROR_STOP=1) ended it there. With -X it is psql's: 1 when the last -c failed, 2 without a "
         "connection,\n"
-        "3 when ON_ERROR_STOP ended a file, else 0. Without -X and -1, a single -f runs after every -c.",
+        "3 when ON_ERROR_STOP ended a file, else 0.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
