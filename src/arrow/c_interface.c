@@ -135,7 +135,6 @@ static Status import_field(ArrowReader *r, Ctx *cx, const ArrowSchema *field, un
     const char *extension = arrow_extension_name(field, &length);
     s->field.is_uuid =
         s->field.kind == ARROW_FIXED_BINARY && str_eq((Str){extension, (size_t)length}, STR_LIT("arrow.uuid"));
-    s->is_exact = true;
     s->adjusted = r->adjusted;
     if (field->n_children == 0 && field->dictionary == NULL) {
         return ST_OK;

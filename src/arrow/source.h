@@ -22,8 +22,7 @@ struct ArrowSource {
     const void *const *view_pointers; /* in place of view_buffers */
     ArrowSource *dictionary;          /* the slots are rows of this */
     uint8_t first_bit;                /* of `validity`, and of slots that are bits */
-    bool is_exact;                    /* nanoseconds are refused instead of rounded, */
-    uint64_t *adjusted;               /* unless they can be counted here */
+    uint64_t *adjusted;               /* counts rounded nanoseconds; NULL = they are refused */
 };
 
 /* Returns the little-endian signed integer of 1 to 8 bytes at `p`. */

@@ -253,7 +253,7 @@ static Status put_value(Ctx *cx, const ArrowSource *s, size_t row, bool is_eleme
     }
     const char *p = s->slots.p + row * f->width;
     const bool has_ns = f->unit == (f->kind == ARROW_INTERVAL ? ARROW_MONTH_DAY_NANO : ARROW_NANOSECONDS);
-    if (s->is_exact && has_ns && load_signed(p + f->width - 8, 8) % 1000 != 0) {
+    if (has_ns && load_signed(p + f->width - 8, 8) % 1000 != 0) {
         if (s->adjusted == NULL) {
             return err_set(cx->err, ST_DATETIME_FIELD_OVERFLOW,
                            "a time has nanoseconds: round it to microseconds first");

@@ -261,12 +261,13 @@ static bool may_be_grouped(const Binder *b, const Scope *s, const Expr *row)
     return bind_place_is_matched(s->place);
 }
 
-/* A check must not come to name the columns, where it can be stored with a whole row. */
-static bool stays_whole_in_check(const Binder *b, const Scope *s, const Expr *row)
+/* A check or an index must not come to name the columns, or it would be dropped with any of them. */
+static bool is_stored_whole(const Binder *b, const Scope *s, const Expr *row)
 {
-    const RangeItem *item = s->place == PLACE_CHECK ? bind_record_item(b, row) : NULL;
-    return item != NULL && item->rel != NULL && item->rel->n_children == 0 && item->rel->partitioning == NULL &&
-           bind_depends_exactly(b);
+    const bool is_index = s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE;
+    const RangeItem *item = is_index || s->place == PLACE_CHECK ? bind_record_item(b, row) : NULL;
+    return item != NULL && item->rel != NULL && bind_depends_exactly(b) &&
+           (is_index || (item->rel->n_children == 0 && item->rel->partitioning == NULL));
 }
 
 /* A row is (not) null when all its fields are; so neither may hold. */
@@ -280,7 +281,7 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     }
     /* The planner makes more of a test for each field. But a row may be a group key, and one without fields has only its guard. */
     const Expr *row = bind_record_unguarded(b, arg);
-    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || stays_whole_in_check(b, s, row) || may_be_grouped(b, s, row)) {
+    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || is_stored_whole(b, s, row) || may_be_grouped(b, s, row)) {
         return expr_fields_test(&b->c.b, arg, is_not, out);
     }
     const Expr **tests = ARENA_ARRAY(b->c.b.arena, const Expr *, row->nargs);

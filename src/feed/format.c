@@ -5,6 +5,7 @@
 
 #include "feed/feed_int.h"
 #include "types/json/json.h"
+#include "types/json/json_exact.h"
 #include "types/jsonb/jsonb.h"
 
 /* An aligned copy of a value. The functions of types need an alignment that HeapValue.bytes does not have. */
@@ -101,7 +102,7 @@ static Status put_users_value(FnCtx *fx, const FeedColumn *c, const Aligned *val
     const size_t from = out->len;
     bool has_structure = false;
     Status st = type_is_enum(c->value_type.oid) ? ST_OK : reads_as_before(fx, c, value, text, &has_structure);
-    st = has_structure ? json_put_value(fx, &c->value_type, value->words, false, out) : st;
+    st = has_structure ? json_put_exact(fx, &c->value_type, value->words, out) : st;
     if (st == ST_OUT_OF_MEMORY || (st == ST_OK && has_structure)) {
         return st;
     }
@@ -119,7 +120,7 @@ static Status put_value(FnCtx *fx, const FeedColumn *c, const FeedRow *row, unsi
     }
     const Aligned value = aligned(&row->values[column]);
     return c->has_text ? put_users_value(fx, c, &value, row->texts[column], out)
-                       : json_put_value(fx, &c->value_type, value.words, false, out);
+                       : json_put_exact(fx, &c->value_type, value.words, out);
 }
 
 /* ---- JSON ---- */
@@ -200,7 +201,7 @@ static Status value_jsonb(FnCtx *fx, const FeedColumn *c, const FeedRow *row, un
         *out = jsonb_constant(JSONB_NULL);
         return ST_OK;
     }
-    if (c->has_text) {
+    if (c->has_text || type_holds_geometry(&c->value_type)) {
         strbuf_init(&json, fx->cx->budget);
         return parse_buffer(fx, put_value(fx, c, row, column, &json), &json, out);
     }

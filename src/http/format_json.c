@@ -1,12 +1,13 @@
 /*
- * http/format_json.c: a result as one JSON document, or as NDJSON with an object on each line. Values are as to_json
- * writes them.
+ * http/format_json.c: a result as one JSON document, or as NDJSON with an object on each line. Values are as
+ * json_put_exact writes them.
  */
 #include "base/text/distinct_names.h"
 #include "base/try.h"
 #include "http/row_format.h"
 #include "session/reuse.h"
 #include "types/json/json.h"
+#include "types/json/json_exact.h"
 
 static Status put_value(RowWriter *w, const Chunk *chunk, uint32_t row, uint32_t column)
 {
@@ -22,7 +23,7 @@ static Status put_value(RowWriter *w, const Chunk *chunk, uint32_t row, uint32_t
     case OID_INT8: return type_out(&w->fx, type, vec_at(v, row), w->out);
     case OID_TEXT:
     case OID_VARCHAR: json_put_string(strview_str(vec_at(v, row)), w->out); return ST_OK;
-    default: return json_put_value(&w->fx, type, vec_at(v, row), false, w->out);
+    default: return json_put_exact(&w->fx, type, vec_at(v, row), w->out);
     }
 }
 

@@ -108,6 +108,8 @@ typedef struct Evidence {
     uint32_t periods; /* 2023, 2024 above other numbers; dates or times above numbers */
     uint32_t periods_above_nothing;
     uint32_t labels, known;
+    uint32_t alike;   /* text in the same marked style as the text below it, such as a name above names */
+    uint32_t plain;   /* of text_above_typed, words in lower case */
     uint32_t styled;  /* text in another style than the text below it */
     uint32_t repeats; /* text that comes again below it, or that is an address */
 } Evidence;
@@ -209,7 +211,9 @@ static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evi
     } else if (typed_below && 4 * below.typed >= 3 * below.values) {
         /* "$5" above numbers is an irregular value rather than a heading. */
         e->text_above_typed += !(style_of(text) & STYLE_DIGIT) || (text.p[0] & 0xc0) == 0x40;
+        e->plain += style_of(text) == 0 && (text.p[0] & 0xc0) == 0x40;
     } else {
+        e->alike += below.values > 0 && below.common_style != 0 && style_of(text) == below.common_style;
         e->styled += below.values >= 2 && (below.common_style & ~style_of(text)) != 0;
     }
     e->labels += below.same_as_head == 0 && is_label(&name);
@@ -237,6 +241,10 @@ static Verdict judge(const Lines *lines, uint32_t head)
     bool signs = e.text_above_typed + e.labels > 0 || e.periods > 1;
     if (e.typed_above_typed > 0) {
         return e.text_above_typed > 0 && e.labels > 0 ? VERDICT_LIKELY_HEADER : signs ? VERDICT_UNCLEAR : VERDICT_DATA;
+    }
+    /* Headings share a style, so "Ann,absent" above "Bob,3" may be a row whose number is missing. */
+    if (e.text_above_typed == 1 && e.plain == 1 && e.alike > 0 && e.labels + e.periods + e.styled == 0) {
+        return VERDICT_UNCLEAR;
     }
     if (e.text_above_typed > 0 || (signs && e.repeats == 0)) {
         return e.text_above_typed + e.labels > e.repeats || e.periods > 1 ? VERDICT_HEADER : VERDICT_UNCLEAR;
@@ -514,6 +522,9 @@ static Status decide_header(const Lines *lines, uint32_t start)
         return ST_BAD_COPY_FILE_FORMAT;
     }
     im->shape.has_header = verdict != VERDICT_DATA;
+    im->shape.is_doubtful_header = im->shape.has_header && e.text_above_typed == 1 &&
+                                   e.labels + e.periods + e.styled + e.known == 0 &&
+                                   signs_of(lines, &lines->v[start]) == 0;
     return ST_OK;
 }
 

@@ -18,6 +18,7 @@ typedef struct Shape {
     Shown title;            /* the first of them that is not blank; "" if there is none */
     bool has_header;
     bool is_clear_header; /* it was detected by more than one sign */
+    bool is_doubtful_header; /* its only sign is one word above numbers or dates */
     uint64_t header_line;
     uint64_t numbered_line;          /* a line that is loaded, although its numbers could be headings; or 0 */
     uint64_t table_end;              /* the last line of the table, if a workbook declares it; otherwise 0 */

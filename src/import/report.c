@@ -85,6 +85,10 @@ static Status report_start(Import *im)
                        "line %" PRIu64 " has consecutive numbers, which --skip %" PRIu64 " --header takes as headings",
                        shape->numbered_line, shape->numbered_line - 1));
     }
+    if (shape->has_header && shape->is_doubtful_header) {
+        return report_add(im, "header", "line %" PRIu64 ", by one word above numbers or dates; --no-header loads it",
+                          shape->header_line);
+    }
     return shape->has_header ? report_add(im, "header", "line %" PRIu64, shape->header_line)
                              : report_add(im, "header", "none");
 }

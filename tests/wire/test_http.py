@@ -50,6 +50,20 @@ def values_are_those_of_to_json():
     assert [c["type"] for c in answer["columns"]] == [value(f"select pg_typeof({v})") for v in values]
 
 
+def a_geometry_arrives_whole():
+    admin.query("create extension postgis")
+    point = "'POINT(0.30000000000000004 0.000000012345678901234567)'::geometry"
+    coordinates = {"type": "Point", "coordinates": [0.30000000000000004, 0.000000012345678901234567]}
+    assert query(f"select {point}, array[{point}]").json()["rows"] == [[coordinates, [coordinates]]]
+    assert query(f"select to_json({point})").json()["rows"][0][0]["coordinates"][0] == 0.3
+    for shape in ["'POINT M (1 2 3)'::geometry", "ST_Multi(ST_MakeLine(ST_Point(0, 0), ST_Point(1, 'Infinity')))"]:
+        text = value(f"select {shape}")
+        assert query(f"select {shape}, row({shape})").json()["rows"] == [[text, {"f1": text}]]
+    admin.query("create table track (g geometry) with (history = '1 hour')")
+    admin.query("insert into track values ('POINT M (1 2 3)')")
+    assert value("select new ->> 'g' from rustdb_changes('{track}') where op = 'insert'") == value("select g from track")
+
+
 def the_last_statement_gives_the_result_and_all_are_one_transaction():
     assert query("create table one (a int); insert into one values (1); select 2; select a from one").rows == [[1]]
     assert query("insert into one values (2); select 1 / 0").sqlstate == "22012"
@@ -289,6 +303,7 @@ with Server(sys.argv[1], *OPTIONS) as server:
     admin = server.connect()
     tap.run(
         values_are_those_of_to_json,
+        a_geometry_arrives_whole,
         the_last_statement_gives_the_result_and_all_are_one_transaction,
         text_stays_text_in_every_format,
         accept_chooses_the_format,

@@ -300,6 +300,7 @@ static Status scalar(Binder *b, Scope *s, const AstJsonScalar *x, const Expr **o
     TRY(bind_row_or_expr(b, s, x->arg, &args[0]));
     TRY(coerce_known(&b->c, args[0], &args[0]));
     TRY(json_clauses(b, (JsonClauses){0}, json_type_is_stable(args[0]->type.oid), &args[1]));
+    TRY(json_cast_parts(b, &args[0]));
     return json_call(b, PROC_JSON_SCALAR, args, 2, &json, x->node.location, out);
 }
 

@@ -4,6 +4,7 @@
 #include "base/text/distinct_names.h"
 #include "incremental/live/live_int.h"
 #include "types/json/json.h"
+#include "types/json/json_exact.h"
 
 enum { WORK_MEMS = 16 };
 
@@ -48,7 +49,7 @@ static Status write_row(Live *live, RowValues values, Str *out)
         strbuf_append(text, ",", i > 0);
         json_put_string(live->names[i], text);
         strbuf_puts(text, values[i] != NULL ? ":" : ":null");
-        TRY(values[i] != NULL ? json_put_value(&fx, &column->type, values[i], false, text) : ST_OK);
+        TRY(values[i] != NULL ? json_put_exact(&fx, &column->type, values[i], text) : ST_OK);
     }
     strbuf_putc(text, '}');
     arena_rewind(s->cx.arena, mark);

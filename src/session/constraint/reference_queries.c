@@ -2,6 +2,7 @@
  * session/constraint/reference_queries.c: see reference_queries.h.
  */
 #include "session/constraint/reference_queries.h"
+#include "catalog/objects/rule.h"
 #include "session/plan_cache/plan_tables.h"
 #include "types/range/range.h"
 
@@ -302,6 +303,24 @@ static Status keep_cover(void *cover, const PhysicalPlan *plan, const Chunk *chu
     return ST_OK;
 }
 
+/* Fails if the action `q`, which has changed rows, has passed over a rule of the referencing table. */
+static Status refuse_skipped_rules(const RefWork *w, RefQuery q)
+{
+    Session *s = w->s;
+    const char event = q == REF_DELETE ? RULE_DELETE : RULE_UPDATE;
+    for (uint32_t i = 0; i < w->child->n_rules; i++) {
+        const CatRule *rule = &w->child->rules[i];
+        if (rule->event == event && trigger_fires(rule->enabled, session_is_replica(s))) {
+            const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                      "the action of foreign key \"%s\" cannot apply rule \"%s\" of table \"%s\"",
+                                      w->c->name, rule->name, w->child->name);
+            err_hint(&s->error, "Change the referencing rows first, or replace the rule by a trigger.");
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
 /*
  * Executes the plan with the event's key as its parameters. Returns ST_RETRY if a partition has changed since the plan
  * was made. For a key with a period, REF_PARENT_AGAIN fills `cover` and REF_CHILD reads it; it is NULL otherwise.
@@ -333,7 +352,7 @@ static Status run_plan(const RefWork *w, RefQuery q, Frame *frame, Plan *p, StrB
     }
     TRY(frame_execute(frame, p, params, l->n_params, cover != NULL && of_parent(q) ? &sink : NULL, &counts));
     *out_any = counts.rows > 0;
-    return ST_OK;
+    return counts.changed > 0 ? refuse_skipped_rules(w, q) : ST_OK;
 }
 
 /*

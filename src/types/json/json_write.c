@@ -8,6 +8,7 @@
 #include "types/heap_text.h"
 #include "types/io.h"
 #include "types/json/json.h"
+#include "types/json/json_exact.h"
 #include "types/array/record.h"
 #include "types/ops.h"
 
@@ -19,8 +20,10 @@ static void put_comma(bool pretty, StrBuf *out)
     strbuf_puts(out, pretty ? ",\n " : ",");
 }
 
-static Status put_array(FnCtx *fx, const ArrayView *a, const ValueType *t, int dim, bool pretty, uint32_t *io_at,
-                        StrBuf *out)
+static Status put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, bool exact, StrBuf *out);
+
+static Status put_array(FnCtx *fx, const ArrayView *a, const ValueType *t, int dim, bool pretty, bool exact,
+                        uint32_t *io_at, StrBuf *out)
 {
     strbuf_putc(out, '[');
     for (int32_t i = 0; dim < a->ndim && i < a->dims[dim]; i++) {
@@ -30,13 +33,13 @@ static Status put_array(FnCtx *fx, const ArrayView *a, const ValueType *t, int d
             put_comma(pretty, out);
         }
         if (dim + 1 < a->ndim) {
-            st = put_array(fx, a, t, dim + 1, false, io_at, out);
+            st = put_array(fx, a, t, dim + 1, false, exact, io_at, out);
         } else if (array_is_null(a, *io_at)) {
             strbuf_puts(out, "null");
             (*io_at)++;
         } else {
             array_element(a, (*io_at)++, element);
-            st = json_put_value(fx, t, element, false, out);
+            st = put_value(fx, t, element, false, exact, out);
         }
         if (st != ST_OK) {
             return st;
@@ -67,7 +70,7 @@ Status json_declared_fields(FnCtx *fx, const ValueType *t, const RecordWalk *w, 
     return ST_OK;
 }
 
-static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out)
+static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pretty, bool exact, StrBuf *out)
 {
     RecordWalk w = record_walk(v);
     RecordField f;
@@ -85,7 +88,7 @@ static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pret
         if (f.is_null) {
             strbuf_puts(out, "null");
         } else {
-            st = json_put_value(fx, &f.type, f.value, false, out);
+            st = put_value(fx, &f.type, f.value, false, exact, out);
         }
     }
     strbuf_putc(out, '}');
@@ -111,7 +114,7 @@ static void put_time(Str s, bool zone, StrBuf *out)
     strbuf_printf(out, "%s%s\"", short_zone ? ":00" : "", era);
 }
 
-Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out)
+static Status put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, bool exact, StrBuf *out)
 {
     StrBuf text;
     SessionFacts facts = *fx->facts;
@@ -121,7 +124,8 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
     }
     TRY(ctx_work(fx->cx, 64));
     if (type_traits(t->oid)->to_json != NULL) {
-        return type_traits(t->oid)->to_json(fx, t, v, out);
+        return exact && type_holds_geometry(t) ? geometry_to_exact_json(fx, t, v, out)
+                                            : type_traits(t->oid)->to_json(fx, t, v, out);
     }
     if (t->oid == OID_BOOL) {
         strbuf_puts(out, *(const uint8_t *)v ? "true" : "false");
@@ -133,10 +137,10 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
         array_view(v, &a);
         ValueType element = value_type_of(a.elem);
         TRY(record_element_type(fx, t, &element));
-        return put_array(fx, &a, &element, 0, pretty, &at, out);
+        return put_array(fx, &a, &element, 0, pretty, exact, &at, out);
     }
     if (t->oid == OID_RECORD) {
-        return put_record(fx, t, v, pretty, out);
+        return put_record(fx, t, v, pretty, exact, out);
     }
     if (t->oid == OID_JSON || t->oid == OID_JSONB) {
         return type_out(fx, t, v, out);
@@ -163,6 +167,16 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
     st = st == ST_OK && text.failed ? ctx_nomem(fx->cx, text.len) : st;
     strbuf_done(&text);
     return st;
+}
+
+Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out)
+{
+    return put_value(fx, t, v, pretty, false, out);
+}
+
+Status json_put_exact(FnCtx *fx, const ValueType *t, const void *v, StrBuf *out)
+{
+    return put_value(fx, t, v, false, true, out);
 }
 
 /* ---- kernels ---- */

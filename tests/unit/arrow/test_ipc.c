@@ -277,7 +277,8 @@ static void types_that_only_clients_write_are_read(void **state)
     assert_string_equal(read_number((ArrowField){.kind = ARROW_DATE, .width = 8}, -86400000), "1969-12-31|");
     assert_string_equal(read_number((ArrowField){.kind = ARROW_TIME, .width = 4}, 61), "00:01:01|");
     assert_string_equal(read_number((ArrowField){.kind = ARROW_TIME, .width = 4}, -1), "22008");
-    assert_string_equal(read_number((ArrowField){.kind = ARROW_TIMESTAMP, .width = 8, .unit = 3}, -1600),
+    assert_string_equal(read_number((ArrowField){.kind = ARROW_TIMESTAMP, .width = 8, .unit = 3}, -1600), "22008");
+    assert_string_equal(read_number((ArrowField){.kind = ARROW_TIMESTAMP, .width = 8, .unit = 3}, -2000),
                         "1969-12-31 23:59:59.999998|");
     assert_string_equal(read_number((ArrowField){.kind = ARROW_TIMESTAMP, .width = 8}, INT64_MAX), "22008");
     assert_string_equal(read_number((ArrowField){.kind = ARROW_DURATION, .width = 8, .unit = 1}, -5),

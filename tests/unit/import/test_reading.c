@@ -134,6 +134,9 @@ static void headers(void **state)
           "land text, _2024_01_01 bigint, _2024_02_01 bigint, _2024_03_01 text: Peru|5|6|~/", "", NO_OPTIONS);
     REFUSES("land,2024-01-01\nPeru,5\n", "line 1 could be a header", "--header", NO_OPTIONS);
     REFUSES("Lee,Oslo\nKim,Rome\n", "line 1 could be a header", "--no-header", NO_OPTIONS);
+    REFUSES("Lee,absent\nKim,1\nMay,4\n", "line 1 could be a header", "--no-header", NO_OPTIONS);
+    REFUSES("a17,pending\nb2,2024-01-31\n", "line 1 could be a header", "--no-header", NO_OPTIONS);
+    LOADS("fruit,crates\nplum,4\n", "fruit text, crates bigint: plum|4/", "--no-header loads it", NO_OPTIONS);
     REFUSES("Lee,unknown,3\nKim,1,4\n", "line 1 could be a header", "--header", NO_OPTIONS);
     LOADS("Lee,Oslo\nKim,Rome\n", "lee text, oslo text: Kim|Rome/", "", .options.header = IMPORT_HEADER_YES);
     LOADS("part,stock\nbolt,4\n\xef\xbb\xbfpart,stock\nnut,7\n", PARTS "bolt|4/nut|7/", "repeated header (line 3)",

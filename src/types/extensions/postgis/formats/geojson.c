@@ -5,10 +5,12 @@
 #include "types/extensions/postgis/formats/formats.h"
 #include "types/extensions/postgis/library/library.h"
 #include "types/json/json.h"
+#include "types/json/json_exact.h"
 
 /* ---- geometries ---- */
 
 enum { WITH_BOX = 1, WITH_CRS = 2, WITH_URN = 4, WITH_UNUSUAL_CRS = 8, DECIMALS_OF_JSON = 9 };
+enum { DECIMALS_EXACT = 25 }; /* 17 digits after up to 8 zeros; smaller numbers get an exponent */
 
 Status srid_name(RowCall *r, int32_t srid, bool is_urn, Str *out)
 {
@@ -107,17 +109,48 @@ static Status put_object(RowCall *r, const Geom *g, int32_t decimals, int32_t op
     return ST_OK;
 }
 
+static bool is_finite(const Geom *g)
+{
+    const size_t n = geom_has_parts(g) ? g->n : (size_t)g->n * geom_stride(g->dims);
+    for (size_t i = 0; i < n; i++) {
+        if (geom_has_parts(g) ? !is_finite(&g->parts[i]) : !isfinite(g->ordinates[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Feeds and protocols call it outside statements, so it does not read spatial_ref_sys. */
-Status geometry_to_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+static Status put_geometry(FnCtx *fx, const ValueType *t, const void *value, bool exact, StrBuf *sb)
 {
     const ArenaMark mark = arena_mark(fx->arena);
     RowCall r = {.cx = fx->cx, .arena = fx->arena};
     Geom g;
-    (void)t;
     TRY(geom_read(&r, strview_str(value), &g));
-    TRY(put_object(&r, &g, DECIMALS_USUAL, WITH_CRS, sb));
+    if (exact && ((g.dims & GEOM_M) != 0 || !is_finite(&g))) {
+        strbuf_putc(sb, '"');
+        TRY(type_out(fx, t, value, sb)); /* Hexadecimal digits need no escapes. */
+        strbuf_putc(sb, '"');
+    } else {
+        TRY(put_object(&r, &g, exact ? DECIMALS_EXACT : DECIMALS_USUAL, WITH_CRS, sb));
+    }
     arena_rewind(fx->arena, mark);
     return ST_OK;
+}
+
+Status geometry_to_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    return put_geometry(fx, t, value, false, sb);
+}
+
+Status geometry_to_exact_json(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    return put_geometry(fx, t, value, true, sb);
+}
+
+bool type_holds_geometry(const ValueType *t)
+{
+    return t->oid == OID_GEOMETRY || type_element(t->oid) == OID_GEOMETRY;
 }
 
 ROW_FN(as_geojson)
