@@ -17,7 +17,7 @@ typedef struct Shape {
     uint64_t skip;          /* lines above the table */
     Shown title;            /* the first of them that is not blank; "" if there is none */
     bool has_header;
-    bool is_clear_header; /* it was detected by more than one sign */
+    bool is_clear_header;    /* it was detected by more than one sign */
     bool is_doubtful_header; /* its only sign is one word above numbers or dates */
     uint64_t header_line;
     uint64_t numbered_line;          /* a line that is loaded, although its numbers could be headings; or 0 */

@@ -61,7 +61,8 @@ def a_geometry_arrives_whole():
         assert query(f"select {shape}, row({shape})").json()["rows"] == [[text, {"f1": text}]]
     admin.query("create table track (g geometry) with (history = '1 hour')")
     admin.query("insert into track values ('POINT M (1 2 3)')")
-    assert value("select new ->> 'g' from rustdb_changes('{track}') where op = 'insert'") == value("select g from track")
+    recorded = value("select new ->> 'g' from rustdb_changes('{track}') where op = 'insert'")
+    assert recorded == value("select g from track")
 
 
 def the_last_statement_gives_the_result_and_all_are_one_transaction():

@@ -235,8 +235,17 @@ static Status add_own_object(EventRun *run)
     return o.is.identity != NULL ? add_command(run, &o) : ST_OK;
 }
 
+static const char *tag_of_new_relation(const EventRun *run, const char *type)
+{
+    return strcmp(type, "index") == 0                 ? "CREATE INDEX"
+           : strcmp(type, "sequence") == 0            ? "CREATE SEQUENCE"
+           : run->tree->tag != AST_CREATE_SCHEMA_STMT ? run->tag
+           : strcmp(type, "view") == 0                ? "CREATE VIEW"
+                                                      : "CREATE TABLE";
+}
+
 /*
- * Reports each relation that CREATE TABLE, CREATE INDEX or the like has created as a command, including implied
+ * Reports each relation that CREATE TABLE, CREATE SCHEMA or the like has created as a command, including implied
  * sequences and indexes.
  */
 static Status add_new_relations(EventRun *run)
@@ -245,9 +254,7 @@ static Status add_new_relations(EventRun *run)
         DdlObject o = {.tag = run->tag};
         TRY(run->written.v[i].created ? identify(run, run->written.v[i].object, &o.is) : ST_OK);
         if (o.is.identity != NULL) {
-            o.tag = strcmp(o.is.type, "index") == 0      ? "CREATE INDEX"
-                    : strcmp(o.is.type, "sequence") == 0 ? "CREATE SEQUENCE"
-                                                         : run->tag;
+            o.tag = tag_of_new_relation(run, o.is.type);
             TRY(add_command(run, &o));
         }
     }
@@ -297,6 +304,10 @@ static Status collect_commands(EventRun *run)
     if (run->tree->tag == AST_ALTER_PUBLICATION_STMT &&
         ((const AstAlterPublicationStmt *)run->tree)->objects.count > 0) {
         return add_published(run);
+    }
+    if (run->tree->tag == AST_CREATE_SCHEMA_STMT) {
+        TRY(add_own_object(run));
+        return add_new_relations(run);
     }
     if (!starts_with(run->tag, "ALTER ") && class_of_tag(run->tag) == cat_table_defs[CAT_pg_class].oid) {
         TRY(add_new_relations(run));
