@@ -1,5 +1,6 @@
 """Rows as values, which pass through subqueries, WITH queries, arrays and JSON before their fields are read."""
-from hunt.grammar.queries import Queries, outputs_of, select_list
+from hunt.grammar.columns import Column
+from hunt.grammar.queries import Queries, select_list
 from hunt.markup import opt
 
 TYPES = ["create type parcel as (c0 int8, c1 text, c2 numeric)",
@@ -18,14 +19,12 @@ def made(q: Queries, kinds: list[str], as_parcel: bool) -> tuple[str, list[str]]
 
 
 def passed(q: Queries, text: str, key: str) -> str:
-    """The records of `text` behind one more layer. `key` is an integer field."""
+    """The records of `text` behind one more subquery. `key` is an integer field."""
     dice, name = q.dice, q.dice.name()
-    how = dice.one("materialized ", "materialized ", "not materialized ", "")
     return opt(dice.one(
         f"select r from ({text}) {name}{dice.maybe(.5, ' offset 0')}",
         f"select r from ({text}) {name} where (r).{key} % 3 <> ‹1›",
-        f"with {name} as {how}({text}) select r from {name}",
-        f"with {name} as {how}({text}) select r from {name} union all select r from {name} where (r).{key} < ‹5›",
+        f"select r from ({text}) {name} union all select r from ({text}) {name} where (r).{key} < ‹5›",
         f"select r from generate_series(0, 3) n left join ({text}) {name} on (r).{key} = n",
         f"select r from (select r, count(*) over () from ({text}) {name}) {name}"), text)
 
@@ -49,6 +48,9 @@ def records(q: Queries) -> str:
     text, names = made(q, kinds, as_parcel)
     for _ in range(dice.randint(1, 3)):
         text = packed(q, text) if as_parcel and dice.chance(.6) else passed(q, text, names[0])
-    fields = select_list([f"(r).{name}" for name in names])
-    where = q.where(outputs_of("q", kinds), 0, [])
-    return f"select * from (select {fields}, r is null missing from ({text}) q) q{where}"
+    head, source = "", f"({text}) q"
+    if dice.chance(.6):  # PostgreSQL 15 does not find the fields behind a WITH query of a subquery.
+        head, source = f"with q as {dice.maybe(.7, 'materialized ', 'not materialized ')}({text}) ", "q"
+    fields = [Column(f"(r).{name}", kind) for name, kind in zip(names, kinds)]
+    outputs = select_list([field.text for field in fields])
+    return f"{head}select {outputs}, r is null missing from {source}{q.where(fields, 0, [])}"
