@@ -494,7 +494,8 @@ static Status defined_member(Binder *b, Scope *s, Functions *f, const Expr *e, c
         const AstColumnDef *def = AST_CAST(defs->items[i], ColumnDef, COLUMN_DEF);
         LogicalColumn column = {.name = def->name.p};
         TRY(bind_type_name(b, def->type, &column.type));
-        TRY(b->notes != NULL ? function_column(b, s, f, column) : PUSH(b, &columns, column));
+        TRY(PUSH(b, &columns, column));
+        TRY(b->notes != NULL ? function_column(b, s, f, column) : ST_OK);
     }
     if (b->notes != NULL) {
         TRY(PUSH(b, &f->widths, defs->count));
