@@ -89,7 +89,8 @@ def statements_and_transactions_are_sampled():
     assert 50 < count(session("log_min_duration_sample = 0", "log_statement_sample_rate = 0.5"), "select 1") < 150
     assert count(session("log_min_duration_sample = '1h'"), "select 1", 5) == 0
     c = session("log_transaction_sample_rate = 0.5")
-    assert {count(c, "select 1; select 2; select 3", 1) for _ in range(40)} == {0, 3}
+    texts = (logged(lambda: [c.query(sql) for sql in ("begin", "select 1", "select 2", "commit")]) for _ in range(40))
+    assert {text.count("statement: select") for text in texts} == {0, 2}
 
 
 def terse_errors_hold_no_rows():

@@ -148,15 +148,15 @@ def folders_and_patterns_make_one_table():
     for kind, log, data in [("Delta", "_delta_log/0.json", "a"), ("Hudi", ".hoodie/hoodie.properties", "2026/01/a"),
                             ("Iceberg", "metadata/v1.metadata.json", "data/day=1/a"),
                             ("deep/Hudi", ".hoodie/hoodie.properties", "americas/brazil/recife/a"),
-                            ("2026", "_delta_log/0.json", "a"), ("none", "metadata/notes.txt", "a")]:
+                            ("2026", "_delta_log/0.json", "a"), ("plain", "metadata/notes.txt", "a")]:
         write(f"{kind}/{data}.parquet", "SELECT 1 AS id")
         (folder / kind / log).parent.mkdir()
         (folder / kind / log).write_text("{}")
         assert rows(f"SELECT id FROM read_parquet('{folder}/{kind}/{data}.parquet')") == ["1"]
         for path in f"{kind}/**/*.parquet", f"{kind}/{data}*", f"{kind[:-1]}?/{data}.parquet", f"{kind}/{data}"[:-2]:
-            if kind != "none":
+            if kind != "plain":
                 fails("0A000", f"SELECT id FROM read_parquet('{folder}/{path}')", kind)
-    assert rows(f"SELECT id FROM read_parquet('{folder}/none/*.parquet')") == ["1"]
+    assert rows(f"SELECT id FROM read_parquet('{folder}/plain/*.parquet')") == ["1"]
     for name in "-", ".u", "[u", "u", "à", "ü", "ж", "日":
         write(f"letters/{name}", f"SELECT '{name}' AS id")
     for pattern, names in [("?", "- u à ü ж 日"), ("[uü]", "u ü"), ("??", "[u"), ("[ü]*", "ü"), ("[а-я一-龥]", "ж 日"),

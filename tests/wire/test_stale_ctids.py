@@ -86,6 +86,7 @@ def a_ctid_that_stays_in_its_statement_costs_nothing():
                 "delete from t where ctid not in (select min(ctid) from t group by id)",
                 "select * from t where ctid >= '(0,0)' and ctid < '(9,0)' order by ctid",
                 "select * from t tablesample bernoulli (50)", "analyze t",
+                "create extension tsm_system_rows; select * from t tablesample system_rows (1)",
                 "select count(distinct ctid) from t", "update t set v = 1 where ctid = '(0,1)'"):
         a.query(sql)
         assert not moves(b, "t"), sql

@@ -156,8 +156,9 @@ def fails_while_unmounted(s, value):
 
 def the_log_waits_for_a_missing_mount():
     for command in "", "true":
-        with Archiving(PROGRAM, "--set", f"archive_command={command}", "--set", "archive_timeout=0") as s:
+        with Archiving(PROGRAM, "--set", "archive_timeout=0") as s:
             backup, volume = start_with_backup(s), s.archive.with_name("volume")
+            s.configure(archive_command=command)
             s.flush()
             s.archive.rename(volume)
             s.archive.mkdir()

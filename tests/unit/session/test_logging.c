@@ -88,7 +88,7 @@ static void a_session_logs_as_it_is_set(void **state)
     Sql *q = *state;
     (void)logged("");
     SQL(q, "SET log_statement = 'all'; SELECT 11", "SET\n11\nSELECT 1\n");
-    assert_true(logged("statement: SELECT 11")); /* above the engine's own level */
+    assert_true(logged("statement: SET log_statement = 'all'; SELECT 11")); /* above the engine's own level */
     SQL(q, "SET log_min_messages = 'fatal'", "SET\n");
     (void)logged("");
     SQL(q, "SELECT 12", "12\nSELECT 1\n");
