@@ -92,7 +92,8 @@ def a_signal_removes_the_temporary_directory():
     pipe.unlink()
     os.mkfifo(pipe)
     with subprocess.Popen([PROGRAM, *command("-q", "-t", "parts")]) as process:
-        wait_until(lambda: list(scratch.glob("*/data")))
+        wait_until(lambda: list(scratch.iterdir()))
+        (next(scratch.iterdir()) / "data/part").mkdir(parents=True)
         process.send_signal(signal.SIGINT)
     assert process.returncode == 130 and not list(scratch.iterdir())
 
