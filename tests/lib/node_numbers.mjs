@@ -23,3 +23,6 @@ assert.deepEqual(await run(`select 1152921504606847000, 7::bigint, '[1e400]'::js
   [1152921504606847000n, 7, ['1e400']],
 ]);
 assert.deepEqual(await run('create table t ()', { exact: true }), await run('drop table t'));
+
+// The server aborts a response that fails after its first MiB.
+await assert.rejects(run('select n, 1 / (190000 - n) from generate_series(1, 190000) n'), { code: '22012' });
