@@ -24,7 +24,7 @@ typedef struct AuditOptions {
     /* Returns the time before which records are really that old, whatever the clock has done. NULL trusts the clock. */
     int64_t (*cutoff_us)(void *arg, int64_t age_us);
     void *arg;
-    int64_t period_us;   /* of the limit on the records of logins; 0 = an hour */
+    int64_t period_us; /* of the limit on the records of logins; 0 = an hour */
 } AuditOptions;
 
 /* Creates the writer without touching a file. The log is opened, and repaired after a crash, when it is first used. */

@@ -114,19 +114,44 @@ static Status find_keys(Planner *p, const Rel *r, Exprs *to)
     return ST_OK;
 }
 
+typedef struct Outside {
+    const Rel *r;
+    bool is_named;
+} Outside;
+
+static void note_column(void *arg, const Column *c)
+{
+    Outside *o = arg;
+    o->is_named |= !rel_has(o->r, c->place);
+}
+
+static bool is_except(const Rel *r)
+{
+    return r->kind == LOGICAL_SET_OPERATION &&
+           (r->l->u.set_operation.kind == LOGICAL_EXCEPT || r->l->u.set_operation.kind == LOGICAL_EXCEPT_ALL);
+}
+
 Status equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *held)
 {
-    Exprs keys = {0}, rest = {0};
+    Exprs keys = {0}, without_jsonb = {0}, rest = {0};
     TRY(conds->n > 0 ? find_keys(p, r, &keys) : ST_OK);
     if (keys.n == 0) {
         return ST_OK;
     }
+    for (uint32_t i = 0; i < keys.n; i++) {
+        if (keys.v[i]->type.oid != OID_JSONB) {
+            TRY(PUSH(p, &without_jsonb, keys.v[i]));
+        }
+    }
     for (uint32_t i = 0; i < conds->n; i++) {
+        Outside outside = {.r = r};
         const Expr *e;
         TRY(plan_deeper(p));
         TRY(place_aliases(p, conds->v[i], &e));
+        TRY(rel_columns(p, e, note_column, &outside));
+        const Exprs *watched = outside.is_named || r->kind == LOGICAL_WINDOW || is_except(r) ? &keys : &without_jsonb;
         const bool is_held = !(e->facts & EXPR_HAS_VOLATILE) && /* which stays anyway, in its written place */
-                             equal_values_differ_in(e, keys.v, keys.n);
+                             equal_values_differ_in(e, watched->v, watched->n);
         TRY(PUSH(p, is_held ? held : &rest, conds->v[i]));
     }
     *conds = rest;

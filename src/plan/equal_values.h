@@ -19,7 +19,9 @@ bool equal_values_are_same(const ValueType *t);
 bool equal_values_differ_in(const Expr *e, const Expr *const *keys, uint32_t n);
 
 /*
- * Moves from `conds` to `held` the conditions that can distinguish equal keys of `r`, and so must stay above it.
+ * Moves from `conds` to `held` the conditions that can distinguish equal keys of `r`, and so must stay above it. As in
+ * PostgreSQL, a condition on a jsonb key still goes below GROUP BY, DISTINCT, UNION and INTERSECT: queries rely on it to
+ * guard an aggregate's argument, and equal documents differ only in the trailing zeros of their numbers.
  */
 STATUS equal_values_hold_back(Planner *p, const Rel *r, Exprs *conds, Exprs *held);
 

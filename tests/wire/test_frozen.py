@@ -495,8 +495,9 @@ def followers_freeze_and_thaw_with_the_leader():
         assert follower.rows(DIGEST, cluster_route="local") == expected
         assert follower.rows("select rustdb_disk_size('t')", cluster_route="local") == [(str(size(leader)),)]
         leader.kill()
-        wait_until(lambda: c.leader().rows("update t set few = few where id % 7000 = 1 returning 1"), "a write")
+        wait_until(lambda: not c.leader().rows("create table if not exists later ()"), "a write")
         assert c.leader().rows(DIGEST) == expected
+        assert c.leader().rows("update t set few = few where id % 7000 = 1 returning 1")
 
 
 def a_frozen_row_takes_one_round_of_reads():

@@ -8,6 +8,7 @@ import resource
 import socket
 import struct
 import sys
+import tempfile
 import threading
 import time
 
@@ -97,7 +98,9 @@ def many_idle_connections():
 
 def descriptors_run_out():
     """Who cannot be taken for want of a descriptor waits, and is taken when there is one again."""
-    with server.Server(PROGRAM) as s:
+    rules = tempfile.NamedTemporaryFile("w", encoding="ascii")  # Without them, a login needs a descriptor of its own.
+    print("host all all 127.0.0.1/32 trust", file=rules, flush=True)
+    with rules, server.Server(PROGRAM, "--set", f"hba_file={rules.name}") as s:
         first = s.connect()
         first.query("create table t (a int); select * from t")
         pid, crowd = s.process.pid, []
