@@ -20,13 +20,6 @@ static bool calls_user_function(const Expr *e)
     return fn != NULL && (fn->flags & FN_USER) != 0;
 }
 
-/* TABLESAMPLE system_rows sorts by a hash of the ctid. */
-static bool ranks_sample(const Expr *e)
-{
-    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
-    return fn != NULL && strcmp(fn->name, "rustdb_sample_rank") == 0;
-}
-
 static bool lets_tid_out(const Expr *e)
 {
     bool takes_tid = false;
@@ -34,8 +27,9 @@ static bool lets_tid_out(const Expr *e)
         takes_tid |= type_holds_tids(e->args[i]->type.oid);
     }
     const bool counts = is_aggregate(e) && e->type.oid == OID_INT8;
-    const bool is_harmless = counts || e->type.oid == OID_BOOL || type_holds_tids(e->type.oid);
-    return takes_tid && (calls_user_function(e) || !(is_harmless || ranks_sample(e)));
+    const bool ranks = e->type.oid == OID_FLOAT8; /* TABLESAMPLE system_rows sorts by a hash of the ctid */
+    const bool is_harmless = counts || ranks || e->type.oid == OID_BOOL || type_holds_tids(e->type.oid);
+    return takes_tid && (!is_harmless || calls_user_function(e));
 }
 
 static void visit_expr(TreeWalk *w, const Expr *e)
